@@ -53,7 +53,7 @@ export const CLIENT: readonly Mutant[] = fromRows('docs/guide/workers.md', [
     'client-follows-any-cluster',
     'the client takes a member of another cluster for a restored one',
     LINK,
-    'if (isOther ? !this.#isSuccessor(cluster, ancestors) : isRecreated(birth, this.birth))',
+    'if (isRecreated(birth, this.birth) || (isOther && !this.#isSuccessor(cluster, ancestors)))',
     'if (false)',
   ],
   [
