@@ -13,7 +13,9 @@ import {
   SyncMonitor,
 } from 'coxswain/monitor';
 import type { ManualClock } from 'coxswain/testkit';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { TransactionalMachine } from '../../../../src/machines/index.ts';
+import { damageable } from '../../../support/cluster/damageable.ts';
 import { Diverging } from '../../../support/cluster/diverging.ts';
 import { storageWith, World } from '../../../support/cluster/nodes.ts';
 import { Recorder } from '../../../support/cluster/recorder.ts';
@@ -39,7 +41,6 @@ const ELSEWHERE = [
   'test/cluster/backups.slow.test.ts',
   'test/cluster/damage.long.test.ts',
   'test/cluster/dead-timers.slow.test.ts',
-  'test/cluster/machine-mistakes.slow.test.ts',
   'test/cluster/readers.slow.test.ts',
   'test/cluster/tokens.slow.test.ts',
   'test/unit/maintenance/archive-faults.long.test.ts',
@@ -197,15 +198,32 @@ describe.skipIf(!hasPromtool)('the members of openCluster', () => {
     expect(await scrapes.fired()).toEqual(['timers-overdue']);
   });
 
-  test('raise an alert for a legacy machine that is not deterministic', async () => {
-    let calls = 0;
-    const commands = { add: (state) => state.seen.push(++calls) };
-    const Odd = defineMachine({ state: () => ({ seen: [] }), commands });
-    const { box, run, scrapes, watch } = watching(await releasing(Odd));
+  const Counter = defineMachine({
+    state: () => ({ count: 0 }),
+    commands: { add: (state) => ++state.count },
+  });
+
+  test('raise an alert for a machine whose memory is damaged on one member', async () => {
+    const damaged = damageable(Counter);
+    const { box, deploy, run, scrapes, watch } = watching(await releasing(Counter));
+    await deploy('c', damaged.machine);
     await watch(15);
+    damaged.state().stray = true;
     await run(box('a').add());
     await watch(120);
     expect(await scrapes.fired()).toEqual(['machine-differs']);
+  });
+
+  test('raise an alert for a machine that no member has the memory to run', async () => {
+    const { box, failureOf, scrapes, watch } = watching(await releasing(Counter));
+    await watch(15);
+    const commit = vi.spyOn(TransactionalMachine.prototype, 'commit').mockImplementation(() => {
+      throw new RangeError('Array buffer allocation failed');
+    });
+    onTestFinished(() => commit.mockRestore());
+    await failureOf(box('a').add());
+    await watch(120);
+    expect(await scrapes.fired()).toContain('machine-faulty');
   });
 
   test('raise an alert for a worker whose live keys are cut off', async () => {
