@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { expect, test } from 'vitest';
 import {
   allReady,
@@ -5,6 +7,7 @@ import {
   listOf,
   open,
   PATIENTLY,
+  recordingLogger,
   tempFolder,
 } from '../support/open-cluster/members.ts';
 
@@ -19,18 +22,23 @@ async function threeMembers(replaceAfterMs: number) {
   const follower = running.find((each) => each !== leader);
   const host = { id: follower.node.id, address: await freeAddress() };
   const members = optionsOf('a').members.map((one) => (one.id === host.id ? host : one));
-  return { follower, host, leader, options: { id: host.id, members, data: tempFolder() } };
+  const options = { id: host.id, members, data: tempFolder() };
+  return { follower, host, leader, options, former: optionsOf(host.id) };
+}
+
+async function replaceWhenSilent({ node }, host) {
+  // This call changes nothing, and shows when the silence is long enough.
+  const stale = { ifVersion: node.members().version + 1 };
+  const refusal = () => node.changeMembers({ add: [host] }, stale).catch(({ code }) => code);
+  await expect.poll(refusal, PATIENTLY).toBe('ERR_MEMBERS_CHANGED');
+  return node.changeMembers({ add: [host] }, { timeoutMs: 30_000 });
 }
 
 test('a host with another address replaces a dead one, without a new list', async () => {
   const { follower, host, leader, options } = await threeMembers(1000);
   await follower.close();
   const replacement = await open(options);
-  // This call changes nothing, and shows when the silence is long enough.
-  const stale = { ifVersion: leader.node.members().version + 1 };
-  const refusal = () => leader.node.changeMembers({ add: [host] }, stale).catch(({ code }) => code);
-  await expect.poll(refusal, PATIENTLY).toBe('ERR_MEMBERS_CHANGED');
-  const { effective } = await leader.node.changeMembers({ add: [host] }, { timeoutMs: 30_000 });
+  const { effective } = await replaceWhenSilent(leader, host);
   expect(effective.voters).toContainEqual(host);
   await replacement.ready();
   expect((await replacement.keys('plans').get('acme'))?.content).toBe('gold');
@@ -47,3 +55,24 @@ test('a member is not replaced before it has been silent for replaceAfterMs', as
   await expect(leader.node.changeMembers({ add: [host] })).rejects.toThrow('may be alive');
   expect(leader.node.members().version).toBe(version);
 });
+
+test.each(['follows', 'leads'])(
+  'a replaced host withdraws while its successor %s',
+  async (role) => {
+    const { follower, former, host, leader, options } = await threeMembers(1000);
+    await follower.close();
+    const [ofOld, ofNew] = [recordingLogger(), recordingLogger()];
+    const successor = await open({ ...options, logger: ofNew.logger });
+    const { version } = await replaceWhenSilent(leader, host);
+    await successor.ready();
+    if (role === 'leads') await leader.node.transferLeadership(host.id);
+    await open({ ...former, logger: ofOld.logger });
+    await expect.poll(() => ofOld.lines.join(), PATIENTLY).toContain('The store was replaced');
+    const { address } = former.members.find(({ id }) => id === host.id);
+    const socket = connect(Number(address.split(':')[1]), '127.0.0.1');
+    await expect(once(socket, 'connect')).rejects.toThrow('ECONNREFUSED');
+    await successor.keys('plans').set('acme', 'silver');
+    expect(successor.node.members().version).toBe(version);
+    expect(ofNew.lines.join()).not.toContain('refuses this member');
+  },
+);

@@ -43,7 +43,8 @@ test('a removed id is added again although its new store answers the leader alre
 
 test('a replaced store does not return, although another one had announced itself for it', () => {
   const before = view(0, 0, 0);
-  const bearing = (incarnation) => before.followers.map((one) => ({ ...one, incarnation }));
+  const bearing = (incarnation) =>
+    before.followers.with(3, { ...before.followers[3], incarnation });
   const others = before.records.slice(0, 4);
   const { step } = planMembers({
     ...before,
@@ -102,20 +103,47 @@ test('a damaged member stays while it may have the last sound state, or its stor
   expect(planMembers({ ...before, followers }).step).toBeUndefined();
 });
 
-test('a replaced host that returns at its listed address displaces no live member', () => {
+/** An operator has moved e to another host with the store 3. The list has the former address. */
+function movedView(said: object, follower: object = {}, stores = ['1', '3']): LeaderView {
   const before = view(0, 0, 0);
-  const stepWith = (incarnation: string, silentMs: number) =>
-    planMembers({
-      ...before,
-      voters: members.with(4, { id: 'e', address: 'elsewhere' }),
-      followers: before.followers.map((one) => ({
-        ...one,
-        stranger: false,
-        incarnation,
-        silentMs,
-      })),
-    }).step?.change;
-  expect(stepWith('3', 9999)).toBeUndefined();
-  expect(stepWith('3', 10_000)).toEqual({ move: [members[4]] });
-  expect(stepWith('1', 0)).toEqual({ move: [members[4]] });
+  const e = { ...before.followers[3], stranger: false, incarnation: '3', ...follower };
+  return {
+    ...before,
+    voters: members.with(4, { id: 'e', address: 'new' }),
+    followers: before.followers.with(3, e),
+    records: before.records.with(4, { id: 'e', isJoining: false, stores }),
+    heard: new Map([['e', { ...before.heard.get('e'), ...said }]]),
+  };
+}
+
+test('a replaced host never displaces its successor, however long that is silent', () => {
+  for (const said of [{ store: '1' }, { store: '2', isJoiner: false }]) {
+    for (const stranger of [false, true]) {
+      expect(planMembers(movedView(said, { stranger })).step).toBeUndefined();
+    }
+  }
+});
+
+test('a new store at the listed address displaces no live member', () => {
+  const changeWith = (store: string, silentMs: number) =>
+    planMembers(movedView({ store }, { silentMs })).step?.change;
+  expect(changeWith('5', 9999)).toBeUndefined();
+  expect(changeWith('5', 10_000)).toEqual({ move: [members[4]] });
+  expect(changeWith('3', 0)).toEqual({ move: [members[4]] });
+});
+
+test('a store that an operator has added is recorded', () => {
+  const { step } = planMembers(movedView({}, {}, ['1']));
+  expect(step?.records).toContainEqual({ id: 'e', isJoining: false, stores: ['1', '3'] });
+});
+
+test('a member that returns with its store stays, although another store has called', () => {
+  const { step } = planMembers(movedView({ address: 'new', store: '3' }, { stranger: true }));
+  expect(step).toBeUndefined();
+});
+
+test('a member is not told that it is refused because the list has its former address', () => {
+  const { refusals, warnings } = planMembers(movedView({ address: 'new', store: '3' }));
+  expect([...refusals]).toEqual([]);
+  expect(warnings).toEqual([expect.stringContaining('e is at new in its own list')]);
 });

@@ -1,8 +1,8 @@
 // Tells the node which members the cluster waits for while their stores are replaced. The records
-// of the members say so, as far as this member has applied the log.
+// of the members say so, as far as this member has applied the log. They also name former stores.
 import type { Member } from '../../contracts/index.ts';
 import type { KvMachine } from '../../kv/index.ts';
-import { expectedIn, withSettled } from '../rules/index.ts';
+import { expectedIn, isReplacedStore, withSettled } from '../rules/index.ts';
 import { appliedRecords, MemberRecords } from './member-records.ts';
 import type { ListedNode } from './reconciler.ts';
 
@@ -22,5 +22,17 @@ export function expectMembers(node: ListedNode, keys: KvMachine, listed: readonl
       const { records, revision } = await stored.read(wait);
       await stored.write(withSettled(records, ids), revision, wait);
     },
+  };
+}
+
+/** Returns a function that says whether a store has had an id before its present store. */
+export function replacedStores(
+  { owner }: ListedNode,
+  keys: KvMachine,
+): (id: string, store: string) => boolean {
+  return (id, store) => {
+    const bearer = owner.stores().get(id);
+    if (bearer === store) return false;
+    return isReplacedStore(appliedRecords(keys, owner.clusterId()), { id, store }, bearer);
   };
 }

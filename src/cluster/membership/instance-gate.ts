@@ -79,6 +79,11 @@ export class InstanceGate {
     this.#release(from, store);
   }
 
+  /** Drops the frames that wait. The next store under this id has to announce itself again. */
+  forget(id: MemberId): void {
+    this.#stores.delete(id);
+  }
+
   /** A store without an instance ID is asked again now and then, since it may get one. */
   #askIfDue(from: MemberId, store: PeerStore): void {
     const { ask, clock, pollMs } = this.#parts;

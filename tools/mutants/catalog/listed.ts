@@ -47,7 +47,12 @@ export const LISTED: readonly Mutant[] = [
     edits: [
       {
         file: GROWTH,
-        find: '!isJoiner || record?.stores.slice(0, -1).includes(store) === true',
+        find: '!isJoiner || isEarlierStore(view.records, id, store)',
+        replace: 'false',
+      },
+      {
+        file: GROWTH,
+        find: '!isJoinerStore(store) || isEarlierStore(records, id, store)',
         replace: 'false',
       },
     ],
