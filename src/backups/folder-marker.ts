@@ -38,7 +38,7 @@ export class FolderMarker {
       const message =
         `the backup directory ${this.#folder} has vanished, or has lost its marker file. If it ` +
         'is on a network share, mount that share. If you have removed the backups on purpose, ' +
-        `create the directory and the empty file ${this.#path}`;
+        `or this host is to have its own, create the directory and the empty file ${this.#path}`;
       throw new LostFolderError('ERR_STORE_FAILED', message);
     }
     return found !== undefined;

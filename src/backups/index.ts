@@ -14,6 +14,7 @@ export type { FolderRecord } from './folder-marker.ts';
 export { inSlices } from './in-slices.ts';
 export { isRefusal } from './is-refusal.ts';
 export { ownerOf } from './owner-marker.ts';
+export type { BackupOwner } from './retired-stores.ts';
 export { requireS3Sdk } from './s3/s3-store.ts';
 export { isUrl } from './s3/s3-url.ts';
 export { seriesStore } from './series-prefix.ts';

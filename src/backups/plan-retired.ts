@@ -30,7 +30,7 @@ export function retiredPrefixes(
   const retired = new Set<string>();
   for (const { keepMs, prefix } of markers) {
     if (prefix === own.prefix) continue;
-    const name = prefix.slice(0, prefix.lastIndexOf('_'));
+    const name = memberIn(prefix);
     const member = [...stores].find(([id]) => encodeURIComponent(id) === name);
     const present = member && (member[1] === undefined ? prefix : `${name}_${member[1]}`);
     // A marker speaks for its member until the new store of that member has one.
@@ -39,6 +39,22 @@ export function retiredPrefixes(
     if (present !== prefix) retired.add(prefix);
   }
   return [...retired];
+}
+
+/** The other members that have a marker, of their present store or of a former one. */
+export function sharersOf(
+  markers: readonly OwnerMarker[],
+  own: OwnerMarker,
+  stores: MemberStores,
+): readonly string[] {
+  const names = new Set(markers.map(({ prefix }) => memberIn(prefix)));
+  names.delete(memberIn(own.prefix));
+  return [...stores.keys()].filter((id) => names.has(encodeURIComponent(id)));
+}
+
+/** The member's id, as it is encoded in the names of files. */
+function memberIn(prefix: string): string {
+  return prefix.slice(0, prefix.lastIndexOf('_'));
 }
 
 /**

@@ -14,6 +14,7 @@ import {
   keptPoints,
   type MemberStores,
   retiredPrefixes,
+  sharersOf,
 } from './plan-retired.ts';
 import { removeFiles } from './remove-files.ts';
 import type { TimedStore } from './timed-store.ts';
@@ -23,6 +24,8 @@ export interface BackupOwner {
   /** The result of `ownerOf`. */
   readonly owner: string;
   readonly stores: () => MemberStores;
+  /** Is told after each backup which other members have a marker in the store. It never rejects. */
+  readonly noteSharers?: (others: readonly string[], signal: AbortSignal) => Promise<void>;
 }
 
 export interface RetiredStoresParts extends BackupOwner, PlanSettings {
@@ -44,8 +47,8 @@ export class RetiredStores {
     this.#own = { owner, prefix, keepMs: Math.min(keep * everyMs, Number.MAX_SAFE_INTEGER) };
   }
 
-  /** Stores this member's marker if that is missing. Returns the cluster's other markers. */
-  async mark(signal: AbortSignal): Promise<readonly OwnerMarker[]> {
+  /** Stores this member's marker if that is missing. Returns the other markers, if it can list. */
+  async mark(signal: AbortSignal): Promise<readonly OwnerMarker[] | undefined> {
     const { logger, owner, prefix, store } = this.#parts;
     try {
       const names = await store.names(markersBeginning(owner), signal);
@@ -58,14 +61,16 @@ export class RetiredStores {
     } catch (err) {
       signal.throwIfAborted();
       logger.warn({ err }, "this member's backups could not be marked as those of its cluster");
-      return [];
+      return undefined;
     }
   }
 
   /** Call it after an upload has succeeded. `kept` has this member's backups, the newest first. */
   async expire(own: OwnFiles, kept: readonly NamedBackup[], signal: AbortSignal): Promise<void> {
-    const { clock, logger, stores } = this.#parts;
+    const { clock, logger, noteSharers, stores } = this.#parts;
     const markers = await this.mark(signal);
+    if (markers === undefined) return;
+    await noteSharers?.(sharersOf(markers, this.#own, stores()), signal);
     const points = await keptPoints(own, kept, this.#parts, clock.wallMs());
     if (points === undefined) return;
     for (const prefix of retiredPrefixes(markers, this.#own, stores())) {

@@ -6,6 +6,7 @@ import { backupFolder, recover, verify } from 'coxswain/maintenance';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { fetchSigned } from '../support/http/own-token.ts';
 import {
+  allReady,
   freeAddress,
   listOf,
   open,
@@ -115,6 +116,48 @@ test('after a restart, no backup goes to the mount point of a missing share', as
   const earlier = readdirSync(folder);
   const added = () => readdirSync(folder).filter((name) => !earlier.includes(name));
   await expect.poll(() => added().join(), PATIENTLY).toContain('.backup');
+});
+
+/** Three members make backups for some periods. Then c loses its disk. */
+async function afterLossOfC(folderOf: (id: string) => string) {
+  const listed = await listOf('abc');
+  const optionsOf = (id: string, folder = folderOf(id)) => {
+    return { ...listed(id), replaceAfterMs: 1000, backups: { folder, everyMs: 1000, keep: 9 } };
+  };
+  const running = await Promise.all([...'abc'].map((id) => open(optionsOf(id))));
+  await allReady(running);
+  const fewest = () => Math.min(...[...'abc'].map((id) => backupsOf(id, folderOf(id)).length));
+  await expect.poll(fewest, PATIENTLY).toBeGreaterThan(2);
+  await running[2].close();
+  rmSync(listed('c').data, { recursive: true });
+  return optionsOf;
+}
+
+function backupsOf(id: string, folder: string): string[] {
+  const names = existsSync(folder) ? readdirSync(folder) : [];
+  return names.filter((name) => name.startsWith(id) && name.endsWith('.backup'));
+}
+
+test('a member with a new disk makes no backup in place of a missing share', async () => {
+  const [folder, share] = [join(tempFolder(), 'shop'), join(tempFolder(), 'share')];
+  const optionsOf = await afterLossOfC(() => folder);
+  renameSync(folder, share);
+  const { lines, logger } = recordingLogger();
+  const c = await open({ ...optionsOf('c'), logger });
+  await expect.poll(() => lines.join(), PATIENTLY).toContain('mount that share');
+  expect(existsSync(folder)).toBe(false);
+  await c.close();
+  const another = join(tempFolder(), 'new');
+  await open(optionsOf('c', another));
+  await expect.poll(() => backupsOf('c', another), PATIENTLY).not.toEqual([]);
+});
+
+test('a new host creates the directory that its member has not shared with all', async () => {
+  const root = tempFolder();
+  const optionsOf = await afterLossOfC((id) => join(root, id === 'a' ? 'one' : 'two'));
+  renameSync(join(root, 'two'), join(root, 'lost'));
+  await open(optionsOf('c'));
+  await expect.poll(() => backupsOf('c', join(root, 'two')), PATIENTLY).not.toEqual([]);
 });
 
 test('a backup that fails is logged and shows in /metrics, and writes go on', async () => {
