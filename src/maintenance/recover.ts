@@ -1,7 +1,10 @@
 // Begins a new cluster with the data of one member, after a majority was lost for good. The new
 // cluster has another id, so it ignores old members that come back.
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { BackupStore } from '../backups/index.ts';
 import type { LogEntry, LogPosition, MemberId, Storage } from '../contracts/index.ts';
+import { diskError, replaceFile, treeSystem } from '../disk/index.ts';
 import { isDamage } from '../errors.ts';
 import {
   clusterIdOf,
@@ -35,6 +38,8 @@ import { type MemberStore, sourceOf } from './folder.ts';
 import { openSalvaged, type Salvage } from './salvage.ts';
 import { stagedTarget } from './staged-target.ts';
 import { lastTimeOf, type OpenStorage, type OpenTarget } from './stored-member.ts';
+
+const MACHINES = 'machines.json';
 
 /** The options with which the first member of the new cluster will be opened. */
 export interface RecoverOptions extends RestoreTarget {
@@ -128,6 +133,8 @@ export async function recover(
   const { original, ...salvaged } = await copyOrSalvage(sources, target.open, options);
   const { identity, log } = original;
   await target.finish({ name: options.cluster, restoredFrom: identity.clusterId });
+  // The record of the code is about the whole log of a member.
+  if (!archive && salvaged.salvage?.dropped === undefined) await copyMachineRecord(stores, to);
   return {
     from: identity.id,
     last: log.last,
@@ -158,6 +165,18 @@ async function copyOrSalvage(
   }
   const { salvage, storage } = await openSalvaged(sources, options.untilDamage === true);
   return { original: await copy(async () => storage), salvage };
+}
+
+/** Without it, the new member could not tell whether its build has edited a logged command. */
+async function copyMachineRecord(from: readonly MemberStore[], to: MemberStore): Promise<void> {
+  const paths = from.flatMap((each) => (typeof each === 'string' ? join(each, MACHINES) : []));
+  const path = paths.find((each) => treeSystem.tree.exists(each));
+  if (path === undefined || typeof to !== 'string') return;
+  try {
+    await replaceFile(join(to, MACHINES), await readFile(path, 'utf8'));
+  } catch (cause) {
+    throw diskError(`copy ${path}`, cause);
+  }
 }
 
 /** Changes the data as if there had never been another member. */

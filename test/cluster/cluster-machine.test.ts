@@ -14,7 +14,9 @@ const write = { type: 'write', writes: [{ namespace: 'a', key: 'b', content: Buf
 const raise = (version: number) => ({ type: 'raise-machines', versions: [['bank', version]] });
 
 const create = async (machines = {}) =>
-  new ClusterMachine(await KvMachine.create(), new Map(Object.entries(machines)));
+  new ClusterMachine(await KvMachine.create(), new Map(Object.entries(machines)), {
+    replayEditedCommands: true,
+  });
 
 function bankOn(machine) {
   const envelope = (call) => ({ type: 'machine', machine: 'bank', call });
@@ -97,6 +99,7 @@ test.each([false, true])(
       clock,
       gauge,
       checksEachCommand,
+      replayEditedCommands: true,
     });
     machine.apply(raise(1), context);
     const admitted = (name: string) => {
@@ -195,7 +198,9 @@ test('every optional method of a StateMachine reaches keys and custom machines',
   own.nextDeadlineMs.mockReturnValue(0);
   const full = [{ name: 'heap', usedBytes: 1, limitBytes: 1, advice: '' }];
   for (const part of [keys, own]) part.quotas.mockReturnValue(full);
-  const machine = new ClusterMachine(keys, new Map([['bank', { ...Bank, create: () => own }]]));
+  const machine = new ClusterMachine(keys, new Map([['bank', { ...Bank, create: () => own }]]), {
+    replayEditedCommands: true,
+  });
   machine.memberStarted();
   machine.apply(raise(1), context);
   own.ownCommand.mockClear();

@@ -46,6 +46,7 @@ async function alone(Machine: Untyped, keysVersion: number, version = 1) {
   const clock = new ManualClock();
   const machine = new ClusterMachine(await KvMachine.create(), new Map([['m', Machine]]), {
     clock,
+    replayEditedCommands: true,
   });
   const entry = { index: 1, term: 1, timeMs: 0, machineVersion: keysVersion, random: () => 0 };
   const raise = (to) => machine.apply({ type: 'raise-machines', versions: [['m', to]] }, entry);

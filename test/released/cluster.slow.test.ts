@@ -19,7 +19,9 @@ test('custom machines, and the records of members and jobs, open from a 0.2 fold
     cluster: 'default',
     id: 'a',
     address: 'a',
-    stateMachine: new ClusterMachine(await KvMachine.create(), new Map([['ledger', Ledger]])),
+    stateMachine: new ClusterMachine(await KvMachine.create(), new Map([['ledger', Ledger]]), {
+      replayEditedCommands: true,
+    }),
     storage: await FileStorage.open(data),
     transport: new MemoryNetwork().transport('a'),
   });

@@ -2,7 +2,11 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as library from 'coxswain';
+import { recover } from 'coxswain/maintenance';
 import { describe, expect, test, vi } from 'vitest';
+import { KvMachine } from '../../src/kv/index.ts';
+import { ClusterMachine } from '../../src/machines/hosting/core/cluster-machine.ts';
+import { PeerVersions } from '../../src/machines/hosting/supervision/peer-versions.ts';
 import { freeAddress, open, PATIENTLY, recordingLogger } from '../support/open-cluster/members.ts';
 import { doorOf, HOUR_MS, tillOf, usersOf } from './conversions.ts';
 import { clockAfter, unpack } from './unpack.ts';
@@ -23,7 +27,7 @@ async function stored({ laterMs = 0, ids = 'a' } = {}) {
     const place = { name: 'old', id: 'a', data: join(root, folder), members };
     return open({ ...place, clock, logger, machines: { box }, ...more });
   };
-  return { lines, root, start };
+  return { lines, members, root, start };
 }
 
 const keysVersionOf = (cluster) => cluster.node.status().machineVersion;
@@ -44,28 +48,87 @@ describe('logged commands', () => {
   });
 
   test.each([
-    ["the command 'pay'", { fee: 2 }],
-    ['the initial state', { first: 5000 }],
-  ])('do not run if %s is edited, and stay in the log', async (what, edit) => {
-    const { start } = await stored();
-    // The second start must not take the first one's code for the original.
-    for (let left = 2; left > 0; left--) {
-      const edited = await start('killed', tillOf(library, edit));
-      await expect(edited.machines.box.pay(1)).rejects.toMatchObject({
-        code: 'ERR_STATE_MACHINE',
-        message: expect.stringMatching(`${what}.*replayEditedCommands`),
-      });
-      await edited.keys('app').set('works', true);
-      expect(keysVersionOf(edited)).toBe(17);
-      await edited.close();
-    }
-    await expectConverted(await start('killed', tillOf(library)));
-  });
+    ["the command 'pay'", { fee: 2 }, 'replayEditedCommands', {}],
+    ['the initial state', { first: 5000 }, 'close it cleanly', {}],
+    ['the initial state', { first: 5000 }, 'close it cleanly', { replayEditedCommands: true }],
+  ])(
+    'do not run if %s is edited, and stay in the log: %j %s %j',
+    async (what, edit, advice, more) => {
+      const { start } = await stored();
+      // The second start must not take the first one's code for the original.
+      for (let left = 2; left > 0; left--) {
+        const edited = await start('killed', tillOf(library, edit), more);
+        await expect(edited.machines.box.pay(1)).rejects.toMatchObject({
+          code: 'ERR_STATE_MACHINE',
+          message: expect.stringMatching(`${what}.*${advice}`),
+        });
+        await edited.keys('app').set('works', true);
+        expect(keysVersionOf(edited)).toBe(17);
+        await edited.close();
+      }
+      await expectConverted(await start('killed', tillOf(library)));
+    },
+  );
 
   test('run through edited functions with replayEditedCommands', async () => {
     const { start } = await stored();
     const edited = tillOf(library, { fee: 2 });
     await expectConverted(await start('killed', edited, { replayEditedCommands: true }), CENTS - 1);
+  });
+});
+
+describe('a member without a record of the earlier build', () => {
+  test('runs no logged command until replayEditedCommands allows it', async () => {
+    const { root, start } = await stored();
+    rmSync(join(root, 'killed', 'machines.json'));
+    const unsure = await start('killed', tillOf(library));
+    await expect(unsure.machines.box.pay(1)).rejects.toThrow(/nothing records.*replayEdited/);
+    await unsure.close();
+    await expectConverted(await start('killed', tillOf(library), { replayEditedCommands: true }));
+  });
+
+  test('opens a snapshot, and fires a due timer after the conversion', async () => {
+    const { lines, root, start } = await stored({ laterMs: 2 * HOUR_MS });
+    rmSync(join(root, 'closed', 'machines.json'));
+    const cluster = await start('closed', tillOf(library));
+    await expect.poll(() => cluster.machines.box.cents(), PATIENTLY).toBe(CENTS - 1);
+    await expectConverted(cluster, CENTS - 1);
+    expect(lines).toEqual([]);
+  });
+
+  test('gets the record from recover', async () => {
+    const { members, root, start } = await stored();
+    await recover(join(root, 'killed'), join(root, 'new'), { cluster: 'new', ...members[0] });
+    const edited = await start('new', tillOf(library, { fee: 2 }), { name: 'new' });
+    await expect(edited.machines.box.pay(1)).rejects.toThrow(/'pay', which differs/);
+    await edited.close();
+    await expectConverted(await start('new', tillOf(library), { name: 'new' }));
+  });
+
+  test.each([
+    [1, new RegExp(`^${CENTS - 10}$`)],
+    [2, /suspended.*'pay', which differs/],
+  ])('learns from upgraded members whether the fee %i is an edit', async (fee, outcome) => {
+    // The absence of c delays the conversion.
+    const { lines, start } = await stored({ ids: 'abcd' });
+    const [a] = await Promise.all([...'ab'].map((id) => start(id, tillOf(library), { id })));
+    const d = await start('d', tillOf(library, { fee }), { id: 'd' });
+    expect(await d.machines.box.cents()).toBe(CENTS);
+    await a.machines.box.pay(9);
+    const answer = await d.machines.box.cents().catch(() => 'none');
+    expect(lines.find((line) => line.includes('is suspended')) ?? String(answer)).toMatch(outcome);
+  });
+
+  test('learns the code and the fields from a member of 0.8.0', async () => {
+    const root = unpack('conversions-2510727');
+    const { code } = JSON.parse(readFileSync(join(root, 'a/machines.json'), 'utf8')).machines[0];
+    const box = tillOf(library, { fee: 2 });
+    const machine = new ClusterMachine(await KvMachine.create(), new Map([['box', box]]));
+    const latest = new Map([['a', { phase: 'member', code: [['box', code]] }]]);
+    new PeerVersions({ machine }, { latest });
+    expect(machine.earlier).toEqual([['box', { code, deletedFields: ['cents'] }]]);
+    const { earlier } = machine.definedPart('box');
+    expect(earlier.editedCalls(1)).toEqual(["command 'pay'", "timer 'charge'"]);
   });
 });
 
@@ -146,6 +209,23 @@ describe('a field that a command has deleted', () => {
     await first.close();
     rmSync(join(root, 'transactional', 'machines.json'));
     expect(await (await start('transactional', doorOf(library))).machines.box.visit()).toBe(2);
+  });
+
+  test('does not return in data of 0.8.0 without a record', async () => {
+    const { root, start } = await stored();
+    rmSync(join(root, 'transactional', 'machines.json'));
+    for (const visits of [1, 2]) {
+      const cluster = await start('transactional', doorOf(library));
+      expect(await cluster.machines.box.visit()).toBe(visits);
+      await cluster.close();
+    }
+  });
+
+  test('blocks the conversion of data without a record', async () => {
+    const { root, start } = await stored();
+    rmSync(join(root, 'legacy', 'machines.json'));
+    const blocked = await start('legacy', doorOf(library));
+    await expect(blocked.machines.box.visit()).rejects.toThrow(/state\.lock.*as undefined/);
   });
 
   test('does not return in the next version', async () => {

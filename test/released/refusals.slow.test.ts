@@ -17,7 +17,9 @@ test.each(logs)('the log of $name replays with its results and digests', async (
   const machine =
     log.name === 'keys'
       ? await KvMachine.create({ site: 'eu@1' })
-      : new ClusterMachine(await KvMachine.create(), rulesOf(library));
+      : new ClusterMachine(await KvMachine.create(), rulesOf(library), {
+          replayEditedCommands: true,
+        });
   for (const { command, context, outcome } of log.entries) {
     const decoded = command && codec.decode(Buffer.from(command, 'base64'));
     const where = `entry ${context.index}, at version ${context.machineVersion}`;

@@ -70,16 +70,17 @@ export class MachineFiles implements MachineArchive {
         throw deletedTooEarly(`the machine '${name}' in this data directory`, inForce);
       }
       if (part === undefined || later === undefined) continue;
-      for (const field of deletedFields ?? []) part.earlier.deletedFields.add(field);
+      part.earlier.learn({ deletedFields });
       if (earlier === undefined) continue;
       // A definition that is not active yet may be corrected or taken back.
       const before = printsFor(earlier, inForce);
       if (isOtherMachine(before, later)) throw otherMachine(name, before);
-      if (deletedFields === undefined) part.noteDeclaredBy(earlier, inForce);
-      if (before.transactional !== true) {
-        part.earlier.code = earlier;
-        part.holdsKeys = true;
-      } else if (isMigrationEdited(earlier, later, inForce)) this.#warnOfMigration(name, inForce);
+      part.learnFrom(earlier, [inForce]);
+      if (before.transactional !== true) part.holdsKeys = true;
+      else {
+        part.earlier.isSuperseded = true;
+        if (isMigrationEdited(earlier, later, inForce)) this.#warnOfMigration(name, inForce);
+      }
     }
   }
 
@@ -101,8 +102,8 @@ export class MachineFiles implements MachineArchive {
       const part = this.#machine.definedPart(name);
       // Until the conversion, the record stays that of the code which has run the logged commands.
       const kept = this.#records.find((each) => each.name === name)?.code;
-      const code = part?.supervised?.isTransactional ? part.code : kept;
-      const deletedFields = part && [...part.earlier.deletedFields];
+      const code = part?.supervised?.isTransactional ? part.code : (kept ?? part?.earlier.code);
+      const deletedFields = part?.earlier.facts.deletedFields;
       return { name, inForce, isHandWritten, code, deletedFields };
     });
     if (JSON.stringify(records) === JSON.stringify(this.#records)) return;

@@ -62,6 +62,8 @@ export interface CheckedDefinition {
   readonly timers: ReadonlyMap<string, NamedFunction>;
   readonly outbox: ReadonlyMap<string, CheckedMessage>;
   readonly version: number;
+  /** True if it, or an earlier definition, says so. That mattered up to 0.8.0. */
+  readonly strict?: boolean | undefined;
   /** The version of the package that has made this definition. */
   readonly release: string;
   readonly previous: CheckedDefinition | number | undefined;
@@ -162,7 +164,8 @@ export function checkDefinition(definition: unknown): CheckedDefinition {
   const ownRules = checkRules(withInheritedRules(given));
   const rules = ownRules && { ...ownRules, defaults };
   const parts = { state, commands, queries, timers, outbox, migrate, rules, defaults };
-  return withRelease({ ...parts, version, previous });
+  const strict = given.strict ?? (typeof previous === 'object' && previous.strict);
+  return withRelease({ ...parts, version, previous, strict });
 }
 
 /** Throws ERR_INVALID_OPTION for a machine from another release of this package. */

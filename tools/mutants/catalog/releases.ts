@@ -97,7 +97,7 @@ const ROWS: readonly Row[] = [
     'edited-command-is-replayed',
     'a command that an earlier release has logged runs through an edited function',
     'src/machines/hosting/supervision/conversions.ts',
-    'supervised.suspend(editedSinceLogged(label), index);',
+    'supervised.suspend(earlier.refusalOf(label), index);',
     '',
   ],
   [

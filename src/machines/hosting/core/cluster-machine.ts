@@ -9,7 +9,7 @@
 // that are active and their versions are replicated state, which a command changes. The leader logs
 // that command once every member has announced that its code has those versions.
 
-import type { CodePrints } from '../../../cluster/rules/index.ts';
+import type { CodePrints, EarlierFacts } from '../../../cluster/rules/index.ts';
 import type {
   ApplyContext,
   Clock,
@@ -172,6 +172,10 @@ export class ClusterMachine
   /** The active versions at the last entry that was applied on this member. */
   get versions(): MachineVersions {
     return this.machines.flatMap(({ inForce }) => (inForce === undefined ? [] : [inForce]));
+  }
+
+  get earlier(): readonly (readonly [name: string, facts: EarlierFacts])[] {
+    return this.defined.map(({ earlier, name }) => [name, earlier.facts]);
   }
 
   get birth(): string | undefined {
@@ -463,7 +467,9 @@ export class ClusterMachine
         this.#byName.get(name)?.restore({ chunks, meta, isIncremental, isChanges }),
       notes: (name, notes) => this.definedPart(name)?.restoreNotes(notes),
     });
-    if (meta.hasMore !== true) this.observer?.changed('restored', meta.index);
+    if (meta.hasMore === true) return;
+    for (const part of this.defined) part.suspectFields();
+    this.observer?.changed('restored', meta.index);
   }
 
   async *#progressing(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {

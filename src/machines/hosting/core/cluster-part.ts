@@ -37,7 +37,7 @@ export interface MachineNotes {
   /** Members of 0.8.0 need these two. */
   readonly member: string;
   readonly provenance: { unprovenAt: number; differedIn: number; codes: []; answers: [] };
-  /** See `EarlierBuild`. Is missing if there are none. */
+  /** See `EarlierBuild`. 0.8.0 and earlier releases write no such list. */
   readonly deletedFields?: readonly string[];
   /** Is missing unless the timers are held. */
   readonly timerTerm?: number | undefined;

@@ -54,7 +54,7 @@ import type {
   RestoredPart,
 } from './cluster-part.ts';
 import type { ClusterCommand, CustomCall } from './commands.ts';
-import { EarlierBuild, editedSinceLogged } from './earlier-build.ts';
+import { EarlierBuild } from './earlier-build.ts';
 import { beginState } from './index-builds.ts';
 import { MachineContext } from './machine-context.ts';
 import { SupervisedMachine, type SupervisedMachineDeps } from './supervised-machine.ts';
@@ -122,7 +122,7 @@ export class DefinedPart implements MachinePart {
     return !isTransactional || version < this.#definition.version;
   }
 
-  /** True if its log holds commands, and this build has edited one. As the leader, it logs none. */
+  /** True if its log holds commands that this build may have edited. As the leader, it logs none. */
   get isEdited(): boolean {
     const { supervised } = this;
     if (supervised?.isTransactional !== false || !supervised.may.apply) return false;
@@ -157,18 +157,29 @@ export class DefinedPart implements MachinePart {
     return this.additions?.rewrites ?? [];
   }
 
-  /** Notes the fields that this code of 0.8.0 or an earlier release has declared. */
-  noteDeclaredBy(earlier: CodePrints, version: number): void {
-    const [before, now] = [printsFor(earlier, version), printsFor(this.code, version)];
-    // The prints list no fields if there are many, or if they are from the first releases.
-    const fields =
-      before.fields ?? (before.state === now.state ? this.declaredFields(version) : []);
-    for (const field of fields) this.earlier.deletedFields.add(field);
+  /** This code has run the machine under 0.8.0 or an earlier release, in these versions. */
+  learnFrom(code: CodePrints, versions: readonly number[]): void {
+    const fieldsIn = (each: number) => {
+      const [before, now] = [printsFor(code, each), printsFor(this.code, each)];
+      // The prints list no fields if there are many, or if they are from the first releases.
+      return before.fields ?? (before.state === now.state ? this.declaredFields(each) : []);
+    };
+    this.earlier.learn({ code, deletedFields: versions.flatMap(fieldsIn) });
+  }
+
+  /** Call it when the state has come from an earlier release, or may have. */
+  suspectFields(): void {
+    if (this.supervised === undefined || this.earlier.knowsFields) return;
+    const { isTransactional, machine, version } = this.supervised;
+    // A strict machine could not delete a declared field. Only such a machine has declarations.
+    const isStrict =
+      machine.position?.declarations !== undefined || this.#definitionFor(version).strict;
+    if (!isTransactional || !isStrict) this.earlier.suspect(this.declaredFields(version));
   }
 
   /** The top-level fields to which the `state` of this version gives a value. */
   declaredFields(version: number): readonly string[] {
-    const state = definitionFor(Reflect.get(this.#definition, DEFINITION), version).state();
+    const state = this.#definitionFor(version).state();
     return isPlainObject(state) ? fieldsOf(state) : [];
   }
 
@@ -219,10 +230,20 @@ export class DefinedPart implements MachinePart {
     this.supervised = running;
     this.#deps.changed(this.name);
     running.activate(version);
+    this.earlier.isSuperseded = true;
+    const mayDelete = stage.entry.machineVersion < KV_SINCE.conversions;
+    if (earlier === undefined && !mayDelete) this.earlier.knowsFields = true;
+    const started = () => {
+      const { state } = running.machine;
+      const isStored = (field: string) => Object.hasOwn(state as object, field);
+      if (mayDelete && !this.earlier.knowsFields) {
+        this.earlier.suspect(this.declaredFields(version).filter(isStored));
+      }
+      running.restored();
+    };
     void running.betweenSteps(() =>
-      takeOver(running, earlier, stage, this.#deps).then(
-        () => running.restored(),
-        (cause) => running.suspend(cause, index),
+      takeOver(running, earlier, stage, this.#deps).then(started, (cause) =>
+        running.suspend(cause, index),
       ),
     );
   }
@@ -299,12 +320,11 @@ export class DefinedPart implements MachinePart {
     const capture = this.#running.capture(purpose);
     const { isTransactional } = this.#running;
     let size: MachineNotes['size'];
-    const { deletedFields } = this.earlier;
     const notes: MachineNotes = {
       member: this.#deps.self,
       provenance: { unprovenAt: 0, differedIn: 0, codes: [], answers: [] },
       timerTerm: this.#running.condition.timerTerm,
-      ...(deletedFields.size > 0 && { deletedFields: [...deletedFields] }),
+      deletedFields: [...this.earlier.deletedFields],
     };
     async function* source(): AsyncIterable<Uint8Array> {
       const captured = await capture;
@@ -315,8 +335,9 @@ export class DefinedPart implements MachinePart {
     return { source: source(), notes: () => ({ ...notes, size }) };
   }
 
-  restoreNotes({ deletedFields = [], provenance, size, timerTerm }: MachineNotes): void {
-    for (const field of deletedFields) this.earlier.deletedFields.add(field);
+  restoreNotes({ deletedFields, provenance, size, timerTerm }: MachineNotes): void {
+    for (const field of deletedFields ?? []) this.earlier.deletedFields.add(field);
+    if (deletedFields !== undefined) this.earlier.knowsFields = true;
     this.#running.meter.firstSize = size;
     // A build without `previous` has changed this state, so only a comparison can confirm it.
     if (provenance.unprovenAt > 0) this.#running.note({ type: 'lost' });
@@ -345,6 +366,7 @@ export class DefinedPart implements MachinePart {
     const restoring = machine[method]?.(chunks, { ...meta, machineVersion });
     const restored = () => {
       running.isTransactional = machine.position !== undefined;
+      if (running.isTransactional) this.earlier.isSuperseded = true;
       running.restored();
     };
     if (!isDeleted) return andThen(restoring, restored);
@@ -358,19 +380,20 @@ export class DefinedPart implements MachinePart {
   raise([, version]: MachineVersion, context: ApplyContext): void {
     if (version <= (this.supervised?.version ?? 0)) return;
     const isNew = this.supervised === undefined;
-    const edited = this.earlier.editedStart(this.supervised?.version ?? 0, version);
+    const refusal = this.earlier.refusalOfStart(this.supervised?.version ?? 0, version);
     this.#deps.stages.end(this.name);
     this.supervised ??= this.#create();
     const running = this.supervised;
     running.activate(version);
     running.note({ type: 'timers-held', isHeld: false });
+    this.suspectFields();
     const begin = () => {
       running.machine.beginWithCommands(version);
       return running.machine.state;
     };
     // It migrates by its own command. Applied here, no query can precede that.
     const migrate = (entry: ApplyContext) => {
-      if (edited !== undefined) throw editedSinceLogged(edited);
+      if (refusal !== undefined) throw refusal;
       if (isNew) beginState(context.machineVersion, begin);
       const migration = running.machine.ownCommand?.({ machineVersion: version, members: 1 });
       if (migration) running.machine.apply(migration as MachineCall, entry);
@@ -415,6 +438,10 @@ export class DefinedPart implements MachinePart {
 
   #reportAdditions({ steps }: ChangeSet, entry: ApplyContext): void {
     for (const { input } of steps) this.#deps.observer()?.added(this.name, String(input), entry);
+  }
+
+  #definitionFor(version: number): ReturnType<typeof definitionFor> {
+    return definitionFor(Reflect.get(this.#definition, DEFINITION), version);
   }
 
   #isDeleted(version: number): boolean {

@@ -19,7 +19,6 @@ import { messageOf } from '../../../lib/error-helpers.ts';
 import type { NodeStatus } from '../../../node/index.ts';
 import { pathOfTable } from '../../index.ts';
 import type { DefinedPart } from '../core/defined-part.ts';
-import { editedSinceLogged } from '../core/earlier-build.ts';
 import type { CallKind } from '../core/machine-observer.ts';
 import type { SupervisedMachine } from '../core/supervised-machine.ts';
 import { NEVER, PAUSE_FACTOR } from './dependencies.ts';
@@ -95,7 +94,7 @@ export class Conversions {
     const { earlier, isEdited } = this.#deps.machine.definedPart(supervised.name) as DefinedPart;
     const label = callLabel(kind, name);
     if (!isEdited || !earlier.editedCalls(supervised.version).includes(label)) return;
-    supervised.suspend(editedSinceLogged(label), index);
+    supervised.suspend(earlier.refusalOf(label), index);
   }
 
   /** Call it once this member has caught up. Returns when the next step is due. */
@@ -104,6 +103,7 @@ export class Conversions {
     let nextMs = NEVER;
     for (const part of machine.defined) {
       const { name, supervised } = part;
+      this.#settleFields(part);
       if (supervised?.isTransactional !== false) {
         part.holdsKeys = false;
         if (machineVersion >= KV_SINCE.conversions) this.#forgetStoredFields(part);
@@ -115,6 +115,13 @@ export class Conversions {
       }
     }
     return nextMs;
+  }
+
+  /** This member has now seen all that an earlier release may have left of the machine. */
+  #settleFields({ earlier, supervised }: DefinedPart): void {
+    if (earlier.knowsFields || supervised?.isBusy !== false) return;
+    earlier.knowsFields = true;
+    this.#deps.versionsChanged();
   }
 
   /** No member of 0.8.0 can delete a field any more, so only the missing ones stay listed. */
@@ -135,7 +142,7 @@ export class Conversions {
     const { notices, peers } = this.#deps;
     if (!isEdited || !peers.members.some((id) => peers.logsCommands(id, supervised))) return;
     const [label] = earlier.editedCalls(supervised.version);
-    const { message } = editedSinceLogged(label as string);
+    const { message } = earlier.refusalOf(label as string);
     notices.once('warn', { machine: name }, `the machine '${name}' may be suspended: ${message}`);
   }
 
@@ -175,12 +182,11 @@ export class Conversions {
 /** A leader creates the declared fields that a state lacks, which would undo a `delete`. */
 function requireFields(part: DefinedPart): void {
   const { machine, version } = part.supervised as SupervisedMachine;
-  const { code, deletedFields } = part.earlier;
+  const { deletedFields } = part.earlier;
   const isGone = (field: string) =>
     isPlainObject(machine.state) &&
     !Object.hasOwn(machine.state, field) &&
-    // Without a record, any declared field may have existed.
-    (code === undefined || deletedFields.has(field));
+    deletedFields.has(field);
   const field = part.declaredFields(version).find(isGone);
   if (field === undefined) return;
   throw new Error(`the stored state lacks ${pathOfTable(field)}; declare it as undefined in state`);

@@ -15,6 +15,7 @@ import { NEVER, type SupervisionDeps } from './dependencies.ts';
 /** What the members tell each other about their builds. */
 export interface Announcements {
   onHeard: ((from: string, announcement: Announcement) => void) | undefined;
+  readonly latest: ReadonlyMap<string, Announcement>;
   ask(id: string): void;
 }
 
@@ -36,6 +37,7 @@ export class PeerVersions {
     this.#deps = deps;
     this.#transport = transport;
     transport.onHeard = (from, announcement) => this.#hear(from, announcement);
+    for (const announcement of transport.latest.values()) this.#learn(announcement);
   }
 
   /** The versions of this member's code that are not active, with the members that lack them. */
@@ -163,12 +165,24 @@ export class PeerVersions {
     return node.owner.absent.neededForVersions.filter((id) => id !== self);
   }
 
+  /** A member that joins hears the leader's announcement before any entry (`InstanceGate`). */
+  #learn({ code = [], earlier }: Announcement): void {
+    const { machine } = this.#deps;
+    for (const [name, facts] of earlier ?? []) machine.definedPart(name)?.earlier.learn(facts);
+    if (earlier !== undefined) return;
+    for (const [name, prints] of code) {
+      // Its newest version may still wait.
+      machine.definedPart(name)?.learnFrom(prints, [prints.version - 1 || 1, prints.version]);
+    }
+  }
+
   #hear(from: string, announcement: Announcement): void {
     // A process that has no node yet does not say which code it has.
     if (announcement.phase === 'empty') return;
     const { wake } = this.#deps;
     const before = this.#heard.get(from);
     this.#heard.set(from, announcement);
+    this.#learn(announcement);
     this.#heardMs.set(from, this.#deps.clock.now());
     if (String(before?.indexing) !== String(announcement.indexing)) wake();
     if (JSON.stringify(before?.code) === JSON.stringify(announcement.code)) return;

@@ -59,7 +59,8 @@ export class Additions implements AdditionPace, ShapeGuard {
   #constant: readonly string[] | undefined;
   #gaps: StateGaps = NO_GAPS;
   #state: unknown;
-  #compared: readonly [position?: unknown, head?: unknown, lastStep?: unknown] = [];
+  #compared: readonly [position?: unknown, head?: unknown, lastStep?: unknown, deleted?: number] =
+    [];
   #haveTimersFired = false;
 
   constructor(definition: CheckedDefinition) {
@@ -75,9 +76,10 @@ export class Additions implements AdditionPace, ShapeGuard {
 
   /** Compares once for each entry. A turn calls it first, so it never sees uncommitted changes. */
   at({ position, state }: MachineContents): this {
-    const [seen, head, step] = this.#compared;
-    if (seen === position && head === position?.head && step === position?.lastStep) return this;
-    this.#compared = [position, position?.head, position?.lastStep];
+    const [seen, head, step, deleted] = this.#compared;
+    const isSame = seen === position && head === position?.head && step === position?.lastStep;
+    if (isSame && deleted === this.deletedFields.size) return this;
+    this.#compared = [position, position?.head, position?.lastStep, this.deletedFields.size];
     const gaps = this.#declared.gapsOf(state, this.deletedFields);
     if (gaps !== this.#gaps && summaryOf(gaps) !== summaryOf(this.#gaps)) this.progress++;
     this.#gaps = gaps;

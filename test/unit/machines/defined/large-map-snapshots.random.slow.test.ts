@@ -55,7 +55,9 @@ async function restoreChain(machine, parts: readonly Buffer[], meta = context) {
 async function clusterMachine(Machine: Untyped = Shelves) {
   // Only logged commands can have a nested LargeMap, so the newest version has none.
   const Next = defineMachine({ ...partsOf(Machine), previous: Machine, state: () => ({}) });
-  const machine = new ClusterMachine(await KvMachine.create(), new Map([['m', Next]]));
+  const machine = new ClusterMachine(await KvMachine.create(), new Map([['m', Next]]), {
+    replayEditedCommands: true,
+  });
   // The keys track their changes once they have seen the version in force.
   await machine.tick(inCluster);
   machine.apply({ type: 'raise-machines', versions: [['m', 1]] }, inCluster);
