@@ -105,7 +105,7 @@ const ROWS: readonly Row[] = [
     'the version of the keys rises although a machine cannot be converted',
     'src/cluster/member/machine-files.ts',
     'part.holdsKeys = true;',
-    '',
+    'part.holdsKeys = false;',
   ],
   [
     'deleted-field-returns',
