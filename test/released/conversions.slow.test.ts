@@ -176,6 +176,57 @@ test('an object in two rows blocks the conversion, until migrate repairs that', 
   await expect.poll(() => keysVersionOf(repaired), PATIENTLY).toBeGreaterThan(17);
 });
 
+describe('a logged command that has stored', () => {
+  /** Replays the payment of the killed till through `pay`. */
+  async function replayed(pay, more = {}) {
+    const { lines, start } = await stored();
+    const parts = {
+      state: () => ({ cents: 1000 }),
+      commands: { pay, spoil() {}, schedule() {}, ...more },
+      queries: { all: (till) => till },
+    };
+    const open = (box) => start('killed', box, { replayEditedCommands: true });
+    return { cluster: await open(library.defineMachine(parts)), lines, open, parts };
+  }
+
+  test('a row over 1 MiB blocks the conversion, until migrate splits it', async () => {
+    const receipt = { lines: [...'ab'].map((letter) => letter.repeat(600_000)) };
+    const { cluster, open, parts } = await replayed((till) => {
+      till.receipts = [structuredClone(receipt)];
+    });
+    const words = /cannot be converted: state\.receipts\[0\] takes 12\d{5} bytes/;
+    await expect(cluster.machines.box.spoil()).rejects.toThrow(words);
+    expect(await cluster.machines.box.all()).toEqual({ cents: 1000, receipts: [receipt] });
+    expect(keysVersionOf(cluster)).toBe(17);
+    await cluster.close();
+
+    const migrate = ({ cents, receipts }) => ({ cents, receipts: receipts[0].lines });
+    const state = () => ({ cents: 1000, receipts: undefined });
+    const previous = library.defineMachine({ ...parts, state });
+    const repaired = await open(library.defineMachine({ ...parts, state, previous, migrate }));
+    await repaired.machines.box.spoil();
+    expect((await repaired.machines.box.all()).receipts).toEqual(receipt.lines);
+  });
+
+  const shareDate = (till) => {
+    const at = new Date(0);
+    till.days = [{ at }, { at }];
+  };
+
+  test('one Date in two rows blocks the conversion, if a command may change it', async () => {
+    const { cluster } = await replayed(shareDate, { delay: (till) => till.days[0].at.setTime(1) });
+    const words = /state\.days\[1\] and state\.days\[0\] hold the same Date.*'delay'/;
+    await expect(cluster.machines.box.delay()).rejects.toThrow(words);
+  });
+
+  test('one Date in two rows is converted with a warning otherwise', async () => {
+    const { cluster, lines } = await replayed(shareDate);
+    await expect.poll(() => keysVersionOf(cluster), PATIENTLY).toBeGreaterThan(17);
+    await cluster.machines.box.spoil();
+    expect(lines.join()).toMatch(/days\[1\] and state\.days\[0\] hold the same Date.*own copy/);
+  });
+});
+
 describe('a field that a command has deleted', () => {
   const optional = { state: () => ({ visits: 0, lock: undefined }) };
 

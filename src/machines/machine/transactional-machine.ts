@@ -31,6 +31,7 @@ import { queryCopy } from '../recorder/copy.ts';
 import { applyRows, checkRows, copyOf, RowError, readOnly } from '../recorder/index.ts';
 import { takeReadWatch } from '../recorder/read-watch.ts';
 import { type Additions, additionsOf } from '../releases/additions/additions.ts';
+import { findDateSetter } from '../releases/machine-code.ts';
 import { type DeclaredMaps, unbuiltIndexOf } from '../releases/outlines/kept-tables.ts';
 import type { LaterWrites } from '../releases/outlines/later-writes.ts';
 import { type OutlineUse, StateOutline } from '../releases/outlines/state-outline.ts';
@@ -184,7 +185,8 @@ export class TransactionalMachine extends MachineBase {
     const isMove = this.position === undefined && index > 0;
     // A migration must compute no NaN, but data from before the rules may have some.
     const isMigrated = this.position !== undefined && this.contents.version !== this.#firstVersion;
-    yield* checkRows(this.state, isMove ? maxBytes : undefined, isMigrated);
+    const partsDate = isMove ? this.#watchOfDates() : undefined;
+    yield* checkRows(this.state, isMove ? maxBytes : undefined, isMigrated, partsDate);
     yield* this.#checkConstraints(index, isMove && !this.#hasMigrated);
     const isDeclared = indexScope()?.supports('ownIndexes') !== false;
     const { indexes } = (isDeclared && this.#additions.get(this.contents.version)) || {};
@@ -316,6 +318,20 @@ export class TransactionalMachine extends MachineBase {
     const isWaiting = wait && wait.id === timer?.id && wait.progress === this.additions?.progress;
     return isWaiting ? undefined : timer;
   };
+
+  /** A logged command could change a shared Date through one row, and so change the other row. */
+  #watchOfDates(): (path: string, other: string) => void {
+    const definition = definitionFor(this.newest, this.contents.version);
+    const setter = this.#hasMigrated ? undefined : findDateSetter(definition);
+    let hasWarned = false;
+    return (path, other) => {
+      const shared = `${path} and ${other} hold the same Date`;
+      if (setter) throw new RowError(`${shared}, which ${setter} may change; store a copy`);
+      const message = `${shared}. After the conversion, each row has its own copy`;
+      if (!hasWarned) indexScope()?.warn('shared date', message);
+      hasWarned = true;
+    };
+  }
 
   /** Rows from `state` count as stored rows, so that a new constraint stops no member's start. */
   *#checkConstraints(index: number, isStored: boolean): Generator<undefined, void, undefined> {

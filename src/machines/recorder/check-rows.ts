@@ -44,6 +44,8 @@ const LARGE_ROW_BYTES = 64 * 1024;
 /** A larger Map blocks the event loop for too long when it grows. */
 const HOLDERS_PER_MAP = 2 ** 20;
 
+type DateListener = (path: string, other: string) => void;
+
 /** A row. A table is a row of the state. */
 type Holder = readonly [field: string | null, shape: Shape, key: unknown];
 
@@ -52,14 +54,15 @@ type Holder = readonly [field: string | null, shape: Shape, key: unknown];
  *
  * It replaces some parts of the state by equal copies: a row that shares a Date or a frozen object
  * with another row, and a table that is frozen or read-only. A snapshot keeps objects shared but
- * not frozen, so the next version would otherwise be refused.
+ * not frozen, so the next version would otherwise be refused. `partsDate` hears of each such Date.
  */
 export function* checkRows(
   state: unknown,
   maxRowBytes: number = Number.POSITIVE_INFINITY,
   refusesNaN: boolean = false,
+  partsDate?: DateListener,
 ): Generator<undefined, void, undefined> {
-  const check = new RowCheck(maxRowBytes, refusesNaN);
+  const check = new RowCheck(maxRowBytes, refusesNaN, partsDate);
   if (isObject(state)) yield* check.state(state);
   else copyOf(state, 'state');
 }
@@ -73,8 +76,10 @@ class RowCheck {
   #isRowShared = false;
   readonly #maxBytes: number;
   readonly #refusesNaN: boolean;
+  readonly #partsDate: DateListener | undefined;
 
-  constructor(maxBytes: number, refusesNaN: boolean) {
+  constructor(maxBytes: number, refusesNaN: boolean, partsDate: DateListener | undefined) {
+    this.#partsDate = partsDate;
     this.#refusesNaN = refusesNaN;
     this.#maxBytes = maxBytes;
   }
@@ -229,6 +234,7 @@ class RowCheck {
       const other = holders.get(object);
       if (other === undefined) continue;
       if (!isShareable(object)) throw sharedObject(pathOf(holder), pathOf(other));
+      if (shapeOf(object) === 'date') this.#partsDate?.(pathOf(holder), pathOf(other));
       this.#isRowShared = true;
       return;
     }

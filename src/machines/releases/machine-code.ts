@@ -28,6 +28,9 @@ const COMMENTS = /\/\*[\s\S]*?\*\/|(?<=^|\s)\/\/.*/gm;
 
 const OWN_TIMER = /(?<![.\w$])set(?:Timeout|Interval)(?=\()/;
 
+const DATE_SETTER =
+  /\.set(?:UTC)?(?:Time|(?:Full)?Year|Month|Date|Hours|Minutes|Seconds|Milliseconds)\(/;
+
 /** Throws ERR_INVALID_OPTION for a first state that is not accepted. */
 export function codeOf(definition: CheckedDefinition): MachineCode {
   const { commands, migrate, outbox, previous, timers, version } = definition;
@@ -51,18 +54,15 @@ export function codeOf(definition: CheckedDefinition): MachineCode {
   };
 }
 
+/** Names a step whose text calls a setter of `Date`. */
+export function findDateSetter(definition: CheckedDefinition): string | undefined {
+  return stepsOf(definition).find(([, run]) => run && DATE_SETTER.test(sourceOf(run)))?.[0];
+}
+
 /** Returns a warning if a step does something that the log cannot repeat. */
 export function findUnrepeatable(definition: CheckedDefinition): string | undefined {
-  const { commands, outbox, timers } = definition;
-  const all = [
-    ...[...commands].map(([name, { run }]) => [`the command '${name}'`, run] as const),
-    ...[...timers].map(([name, { run }]) => [`the timer '${name}'`, run] as const),
-    ...[...outbox].flatMap(([name, message]) =>
-      (['done', 'failed'] as const).map((how) => [`outbox.${name}.${how}`, message[how]] as const),
-    ),
-  ];
-  const found = all.flatMap(([what, run]) => {
-    const [call] = (run && OWN_TIMER.exec(sourceOf(run))) ?? [];
+  const found = stepsOf(definition).flatMap(([what, run]) => {
+    const [call] = (run === undefined ? null : OWN_TIMER.exec(sourceOf(run))) ?? [];
     return call === undefined ? [] : [`${what} calls ${call}()`];
   });
   if (found.length === 0) return undefined;
@@ -70,6 +70,17 @@ export function findUnrepeatable(definition: CheckedDefinition): string | undefi
     `defineMachine: ${found.join(', and ')}, whose callback runs outside the log, and is lost at ` +
     'a restart. Use context.after'
   );
+}
+
+function stepsOf(definition: CheckedDefinition): (readonly [what: string, run: unknown])[] {
+  const { commands, outbox, timers } = definition;
+  return [
+    ...[...commands].map(([name, { run }]) => [`the command '${name}'`, run] as const),
+    ...[...timers].map(([name, { run }]) => [`the timer '${name}'`, run] as const),
+    ...[...outbox].flatMap(([name, message]) =>
+      (['done', 'failed'] as const).map((how) => [`outbox.${name}.${how}`, message[how]] as const),
+    ),
+  ];
 }
 
 function sourceOf(run: unknown): string {
