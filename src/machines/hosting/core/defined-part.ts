@@ -122,7 +122,7 @@ export class DefinedPart implements MachinePart {
     return !isTransactional || version < this.#definition.version;
   }
 
-  /** True if its log holds commands that this build may have edited. As the leader, it logs none. */
+  /** True if its log holds commands that this build may have edited. As leader, it logs none. */
   get isEdited(): boolean {
     const { supervised } = this;
     if (supervised?.isTransactional !== false || !supervised.may.apply) return false;
