@@ -4,8 +4,10 @@
 // A KvMachine returns the messages about invalid settings as the result of a command. Results must
 // be equal on every member, whatever its release, so these messages must not change. Nor must the
 // order of the settings, which determines their encoding.
+
 import { checkKnown, isObject } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
+import { withoutUndefined } from '../../lib/without-undefined.ts';
 import type { ChecksumAlgorithm, SiteId } from '../../versions/index.ts';
 import { isSiteId } from '../../versions/internal.ts';
 import { KV_SINCE } from './machine-versions.ts';
@@ -79,7 +81,7 @@ export function checkSettings(given: Partial<KvSettings>): KvSettings {
   if (isObject(given)) checkKnown(call, given, [...Object.keys(DEFAULTS), 'maxBytes']);
   const fault = faultOfSettings(given, KV_SINCE.maxBytes);
   if (fault !== undefined) throw invalidArgument(call + fault);
-  return { ...DEFAULTS, ...defined(given) };
+  return { ...DEFAULTS, ...withoutUndefined(given) };
 }
 
 /** The settings of an empty state. `maxBytes` is only set through the log, by its own version. */
@@ -115,9 +117,4 @@ function faultOfSetting(name: string, value: unknown): string | undefined {
   const least = name === 'maxBytes' ? 0 : 1;
   const isCount = Number.isSafeInteger(value) && (value as number) >= least;
   return isCount ? undefined : `${name} is a whole number from ${least}`;
-}
-
-/** Leaves out undefined settings. */
-export function defined(settings: Partial<KvSettings>): Partial<KvSettings> {
-  return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
 }

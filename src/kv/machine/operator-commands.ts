@@ -1,8 +1,8 @@
 // Applies the commands that write no key: `skip`, `configure`, `pin` and `evict`.
 
+import { withoutUndefined } from '../../lib/without-undefined.ts';
 import type { KvCommand } from '../commands/commands.ts';
 import { KV_SINCE } from '../commands/machine-versions.ts';
-import { defined } from '../commands/settings.ts';
 import { ChangeLog } from '../state/change-log.ts';
 import { nameOf } from '../state/key-name.ts';
 import type { KvState } from '../state/kv-state.ts';
@@ -41,7 +41,7 @@ export function configure(state: KvState, { adopts, settings: changes }: Configu
   const { adopted, machineVersion, revision, settings } = state;
   const { changed = [] } = adopted;
   const isOrdered = machineVersion >= KV_SINCE.orderedSettings;
-  let given = defined(changes);
+  let given = withoutUndefined(changes);
   if (adopts !== undefined) {
     if (adopts !== adopted.count) return;
     state.adopted = { ...adopted, count: adopts + 1, settings: { ...adopted.settings, ...given } };
