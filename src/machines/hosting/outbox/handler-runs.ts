@@ -109,7 +109,8 @@ export class HandlerRuns {
     new Promise((resolve) => resolve(handler(unwrap(input), context))).then(
       (result) => {
         const error = failureIn(result);
-        return error === undefined ? this.#returned(run, result) : this.#threw(run, error);
+        if (error !== undefined) return this.#threw(run, error);
+        return this.#returned(run, isResponse(result) ? undefined : result);
       },
       (thrown) => this.#threw(run, thrown),
     );
@@ -251,16 +252,20 @@ function plainError(thrown: unknown): AttemptError {
 }
 
 /** The tag also finds the `Response` of a package such as undici or node-fetch. */
-function failureIn(result: unknown): Error | undefined {
-  if (isNativeError(result)) return result;
+function isResponse(result: unknown): result is Response {
   try {
     const response = Object(result);
-    if (response[Symbol.toStringTag] !== 'Response' || response.ok !== false) return undefined;
-    // A response holds its connection until its body is read.
-    if (response.body?.locked === false) response.body.cancel().catch(() => undefined);
-    return new Error(`the handler has returned a response with the status ${response.status}`);
+    return response[Symbol.toStringTag] === 'Response' && typeof response.ok === 'boolean';
   } catch {
     // A result that cannot be read cannot be saved either, which is reported then.
-    return undefined;
+    return false;
   }
+}
+
+function failureIn(result: unknown): Error | undefined {
+  if (isNativeError(result)) return result;
+  if (!isResponse(result) || result.ok) return undefined;
+  // A response holds its connection until its body is read.
+  if (result.body?.locked === false) result.body.cancel().catch(() => undefined);
+  return new Error(`the handler has returned a response with the status ${result.status}`);
 }
