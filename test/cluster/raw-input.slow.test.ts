@@ -71,6 +71,52 @@ test('a new field is found in the items of a list', async () => {
   expect(failure).toMatchObject({ ...RETRYABLE, message: expect.stringContaining('items[].gift') });
 });
 
+const [O, TEXT] = [z.object, z.string().optional()];
+const PLAIN = O({ sku: TEXT });
+const COUPON = O({ sku: TEXT, code: TEXT });
+const line = (type, fields = {}) => O({ type: z.literal(type), ...fields });
+const lines = (fields) => z.array(z.union([line(1, { code: TEXT }), line(2, fields), line(3)]));
+const renamed = (schema) => O({ old: schema }).transform(({ old }) => ({ now: old }));
+const withId = ({ code, ...rest }) => ({ ...rest, coupon: code, id: Math.random() });
+
+test.each([
+  ['beside a random ID', COUPON.transform(withId), PLAIN, { code: 'a' }],
+  ['that is coerced', O({ code: z.coerce.string() }).transform(withId), PLAIN, { code: 1 }],
+  ['that is handed on', O({ code: z.any() }).transform(withId), PLAIN, { code: 1 }],
+  ['in a union', lines({ code: TEXT }), lines(), [1, 2, 3].map((type) => ({ type, code: 'a' }))],
+  ['in a Map', z.map(TEXT, COUPON), z.map(TEXT, PLAIN), new Map([['k', { code: 'a' }]])],
+  ['in a renamed field', renamed(COUPON), renamed(PLAIN), { old: { code: 'a' } }],
+])('a new field %s is found', async (_, ofWorker, old, input) => {
+  const { echo, failureOf } = await between(ofWorker, old);
+  const message = expect.stringContaining('.code');
+  expect(await failureOf(echo(input))).toMatchObject({ ...RETRYABLE, message });
+});
+
+test('a schema that reads the time is never refused by itself', async () => {
+  let parses = 0;
+  for (const period of [2, 3, 4, 5]) {
+    const expiry = ({ ttl = 60 }) => ({ until: ttl + Math.floor(parses++ / period) });
+    const { box, run } = await releasing(boxOf(O({ ttl: z.int().optional() }).transform(expiry)));
+    for (let call = 0; call < 6; call++) {
+      expect(await run(box('w1').echo({ ttl: 5, junk: 1 }))).toHaveProperty('until');
+    }
+  }
+});
+
+test("a class instance gets the leader's defaults, unless its clone lacks a field", async () => {
+  class Order {
+    units = 1;
+  }
+  class Gift extends Order {
+    get items() {
+      return [];
+    }
+  }
+  const { echo, run } = await between(OLD, NEW);
+  expect(await run(echo(new Order()))).toEqual({ units: 1, weight: 1 });
+  expect(await run(echo(new Gift()))).toEqual({ units: 1, items: [] });
+});
+
 test.each([
   ['a transform', z.number().transform((euros) => euros * 100), 2, 200],
   ['an asynchronous one', z.number().transform(async (euros) => euros * 100), 2, 200],
@@ -98,6 +144,6 @@ test('a caller parses its input until the cluster takes a raw one', async () => 
   await echo({ units: 1, junk: 1 });
   expect(sent).toEqual([
     ['echo', 1, { units: 1, weight: 1 }],
-    ['echo', 1, { units: 1, junk: 1 }, ['input.junk']],
+    ['echo', 1, { units: 1, junk: 1 }, [['input.junk', 1]]],
   ]);
 });

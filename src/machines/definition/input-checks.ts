@@ -3,6 +3,7 @@
 //
 // A schema may be asynchronous. Commands must be sent in the order in which they were called, so
 // while one is being checked, later ones wait behind it, with or without a schema of their own.
+import { isDeepStrictEqual } from 'node:util';
 import type { Clock, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import {
   andThen,
@@ -21,9 +22,10 @@ import {
   QUERY,
   rawCallOf,
   subjectOf,
+  unwrap,
 } from '../envelopes/envelopes.ts';
 import type { NamedFunction } from './check-definition.ts';
-import { ignoredFields } from './raw-input.ts';
+import { ignoredFields } from './ignored-fields.ts';
 
 export type CallMethod = (input?: unknown, options?: ReadOptions) => Promise<unknown>;
 
@@ -37,7 +39,7 @@ type SendCall = (call: CheckedCall, options?: ReadOptions) => Promise<unknown>;
 
 /** As long as a request of a node may take by default. */
 const CHECK_MS = 10_000;
-const NO_FIELDS: readonly string[] = [];
+const NO_FIELDS: readonly never[] = [];
 const READ = { ...WAIT, consistency: ANYTHING };
 
 export class InputChecks {
@@ -109,9 +111,11 @@ export class InputChecks {
         return { parsed, raw: rawCallOf(parsed, NO_FIELDS) };
       }
       // A schema may change its input.
-      const given = unlessRefused(toCall, input);
+      const exact = unlessRefused(() => toCall(input));
+      const given = exact ?? unlessRefused(() => toCall(structuredClone(input)));
       const output = checkBySchema(schema, input, subject, 'input');
       if (given === undefined || isThenable(output)) return andThen(output, onlyParsed);
+      if (exact === undefined && !parsesTo(schema, given, output)) return onlyParsed(output);
       const ignored = ignoredFields(schema, inputOfCall(given), output);
       return { parsed: toCall(output), raw: rawCallOf(given, ignored) };
     };
@@ -119,15 +123,20 @@ export class InputChecks {
 }
 
 /** A schema may turn a value that cannot be encoded, such as a `URL`, into plain data. */
-function unlessRefused(
-  toCall: (input: unknown) => MachineCall,
-  input: unknown,
-): MachineCall | undefined {
+function unlessRefused<T>(attempt: () => T): T | undefined {
   try {
-    return toCall(input);
+    return attempt();
   } catch {
     return undefined;
   }
+}
+
+/** The clone of a class instance is a plain object, which a schema may treat differently. */
+function parsesTo(schema: StandardSchema, clone: MachineCall, output: unknown): boolean {
+  const parse = () => checkBySchema(schema, unwrap(inputOfCall(clone)), '', 'input');
+  const other = unlessRefused(parse);
+  if (isThenable(other)) other.then(undefined, () => undefined);
+  return other !== undefined && isDeepStrictEqual(other, output);
 }
 
 /** A member limits the input of a request that will meet a schema, and sees only these methods. */

@@ -20,8 +20,11 @@ export type MachineCall = readonly [
   name: string,
   since: number,
   input: unknown,
-  ignored?: readonly string[],
+  ignored?: readonly (readonly [path: string, count: number])[],
 ];
+
+/** The path of a field that the caller's schema ignores, and in how many items of a collection. */
+export type IgnoredField = NonNullable<MachineCall[3]>[number];
 
 /**
  * The result of a `MachineCall` as it travels back, and as a session stores it.
@@ -127,7 +130,7 @@ export function callOf(name: string, since: number, input: unknown, machine?: st
   }
 }
 
-export function rawCallOf(call: MachineCall, ignored: readonly string[]): MachineCall {
+export function rawCallOf(call: MachineCall, ignored: readonly IgnoredField[]): MachineCall {
   return [call[0], call[1], call[2], ignored];
 }
 
@@ -164,7 +167,7 @@ export function inputOfCall(call: MachineCall): unknown {
 }
 
 /** Undefined unless the input is raw. */
-export function ignoredOfCall(call: MachineCall): readonly unknown[] | undefined {
+export function ignoredOfCall(call: MachineCall): readonly IgnoredField[] | undefined {
   return call[3];
 }
 
