@@ -1,6 +1,5 @@
 // The draft of a top-level array. `shift`, `pop`, `unshift` and `splice` are logged as splices, so
 // they read and log only the rows that they remove or insert.
-import { isObject } from '../../lib/check-arguments.ts';
 import { refusedWrite } from '../values/large-map/index-scope.ts';
 import { DRAFT } from '../values/slices/state-walk.ts';
 import { keptIndexes } from './array-differences.ts';
@@ -53,7 +52,10 @@ export class ArrayDraft extends DraftTraps implements TableDraft {
   readonly #items: ListOverlay;
   /** A row that is appended needs no splice, so the pushes between two shifts do not part them. */
   readonly #splices: (RowChange & { kind: 'splice' })[] = [];
+  /** The rows that a command has read. `sort` moves their copies to other slots. */
+  readonly #copied: (readonly [copy: unknown, stored: object, row: DraftRow])[] = [];
   #hadHoles = false;
+  #isSorted = false;
 
   constructor(access: StateAccess, field: string | null, base: List) {
     super(field, Array.prototype);
@@ -67,6 +69,7 @@ export class ArrayDraft extends DraftTraps implements TableDraft {
     const index = indexIn(key);
     if (index >= 0) return index < this.#length ? this.#read(index) : undefined;
     if (key === DRAFT) return this;
+    if (key === 'sort') this.#isSorted = true;
     return Reflect.get(METHODS, key) ?? Reflect.get(Array.prototype, key);
   }
 
@@ -109,6 +112,12 @@ export class ArrayDraft extends DraftTraps implements TableDraft {
   }
 
   finish(changes: ChangeCollector): void {
+    // `sort` writes every slot, although most rows may keep their order.
+    if (this.#isSorted && !this.#hadHoles) {
+      const slots = Array.from({ length: this.#items.length }, (_, at) => this.#items.at(at));
+      const items = slots.map((slot) => (slot instanceof DraftRow ? slot.now : slot));
+      if (this.#addDifferences(changes, this.shown, items)) return;
+    }
     changes.claim(this.field, this.shown);
     for (const splice of this.#splices) changes.add(splice);
     this.#items.forEachOwn((slot, index) => {
@@ -121,20 +130,21 @@ export class ArrayDraft extends DraftTraps implements TableDraft {
   finishAs(changes: ChangeCollector, next: object): boolean {
     if (shapeOf(next) !== 'array') return false;
     checkTable(pathOfTable(this.field), 'array', next);
-    const items = [...(next as unknown[])];
-    const read = new Map<unknown, DraftRow>();
-    this.#items.forEachOwn((slot) => {
-      if (slot instanceof DraftRow && isObject(slot.now)) read.set(slot.now, slot);
-    });
+    return this.#addDifferences(changes, next, [...(next as unknown[])]);
+  }
+
+  #addDifferences(changes: ChangeCollector, table: object, items: readonly unknown[]): boolean {
+    const read = new Map(this.#copied.map((copied) => [copied[0], copied]));
     const kept = keptIndexes(
       this.#base,
-      items.map((item) => (read.has(item) ? read.get(item)?.was : item)),
+      items.map((item) => read.get(item)?.[1] ?? item),
     );
     if (kept.every((index) => index < 0)) return false;
-    changes.claim(this.field, next);
+    changes.claim(this.field, table);
     this.#addSplices(changes, kept);
     for (const [at, item] of items.entries()) {
-      const row = (kept[at] as number) < 0 ? new DraftRow(ABSENT, item) : read.get(item);
+      const isNew = (kept[at] as number) < 0;
+      const row = isNew ? new DraftRow(ABSENT, item) : read.get(item)?.[2].with(item);
       if (row !== undefined) changes.addRow(this.field, 'array', at, row);
     }
     return true;
@@ -172,8 +182,10 @@ export class ArrayDraft extends DraftTraps implements TableDraft {
   #read(index: number): unknown {
     let slot = this.#items.at(index);
     if (needsCopy(slot)) {
-      slot = this.#access.read(this.field, slot);
-      this.#items.set(index, slot);
+      const row = this.#access.read(this.field, slot);
+      if (!this.#access.isQuery) this.#copied.push([row.now, slot, row]);
+      this.#items.set(index, row);
+      slot = row;
     }
     if (!(slot instanceof DraftRow)) return slot;
     return slot.now === ABSENT ? undefined : this.#access.show(slot);

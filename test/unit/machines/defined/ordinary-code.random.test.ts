@@ -86,6 +86,10 @@ const COMMANDS = {
   map: (s, _, n) => void (s.rows = s.rows.map((row) => (row.n % 2 ? user(n) : row))),
   flatMap: (s, _, n) => void (s.rows = s.rows.flatMap((r, at) => [[], r, [user(n), r]][at % 3])),
   sort: (s) => void (s.rows = [...s.rows].sort((a, b) => a.n - b.n)),
+  sortInPlace: (s, _, n) => s.rows.push(user(n)) && s.rows.sort((a, b) => a.n - b.n)[0].n++,
+  sortThenSplice: (s, _, n) => s.rows.sort((a, b) => b.n - a.n).splice(n % 3, 1, user(n)),
+  sortNumbers: (s, _, n) => s.numbers.unshift(n % 4) && s.numbers.sort().pop(),
+  toFront: (s, _, n) => void (s.rows = [...s.rows.splice(n % 6, 1), ...s.rows]),
   shiftThenFilter(s, _, n) {
     s.rows.shift();
     s.rows.push(user(n));
