@@ -28,6 +28,7 @@ import {
   type Recording,
   RunAgain,
   type RunMode,
+  refuseNaNInput,
   returnedState,
   StateDamaged,
 } from '../recorder/index.ts';
@@ -206,7 +207,9 @@ export class StepRecorder implements EffectListener {
   }
 
   detach(input: unknown): unknown {
-    return copyOf(input, 'input');
+    const copy = copyOf(input, 'input');
+    refuseNaNInput(copy);
+    return copy;
   }
 
   happened(effect: RecordedEffect): void {

@@ -6,7 +6,6 @@ import type { EntryStore } from '../values/large-map/entry-store.ts';
 import { LargeMap } from '../values/large-map/large-map.ts';
 import type { Page } from '../values/large-map/page.ts';
 import { checkedFlatKeys, MAX_FLAT_BYTES } from '../values/slices/flat-records.ts';
-import { NAN } from '../values/slices/slice-writer.ts';
 import { StateWalk } from '../values/slices/state-walk.ts';
 import { checkTable } from './change-collector.ts';
 import { checkedCopy, copyOf, storedCopy } from './copy.ts';
@@ -31,7 +30,7 @@ import {
   type TableType,
   tableShapeOf,
 } from './shapes.ts';
-import { mayHoldNaN, refuseNaNRow } from './stored-nan.ts';
+import { mayHoldNaN, pageMayHoldNaN, refuseNaNRow } from './stored-nan.ts';
 
 type CheckSteps<R = void> = Generator<undefined, R, undefined>;
 
@@ -206,10 +205,10 @@ class RowCheck {
 
   #searchForNaN(field: string | null, page: Page): void {
     const { bytes, count } = page;
-    if (!this.#refusesNaN || !bytes.includes(NAN)) return;
+    if (!this.#refusesNaN || !pageMayHoldNaN(bytes)) return;
     for (let slot = 0; slot < count; slot++) {
       const start = page.startOf(slot);
-      if (!bytes.subarray(start, start + page.lengthOf(slot)).includes(NAN)) continue;
+      if (!mayHoldNaN(bytes.subarray(start, start + page.lengthOf(slot)))) continue;
       const row = decodeEntryValue(bytes, start, false);
       refuseNaNRow(field, 'largeMap', decodeKey(bytes, start), row);
     }

@@ -6,3 +6,4 @@ export { PendingState, type Recording, readOnly } from './pending-state.ts';
 export { RowError, StateDamaged } from './refusals.ts';
 export { RunAgain, type RunMode } from './reruns.ts';
 export { returnedState } from './returned-state.ts';
+export { refuseNaNInput } from './stored-nan.ts';
