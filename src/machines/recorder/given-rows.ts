@@ -39,7 +39,7 @@ export class GivenRows implements WriteObserver {
   readonly #updatedKeys: Set<string> | undefined;
   /** The first key whose update has returned an object that is no part of the row. */
   #returnedKey: string | undefined;
-  /** The first key whose update has returned a primitive, and has assigned nothing. */
+  /** The first key whose update has returned a number, and has assigned nothing. */
   #unassignedKey: string | undefined;
 
   constructor(tracker: UpdateTracker, field: string | null | undefined, maxWatched?: number) {
@@ -71,10 +71,8 @@ export class GivenRows implements WriteObserver {
     const result = watch.originalOf(change(watch.shown));
     const isDoubtful = update.written === undefined && watch.mayHaveDropped(result);
     if (!isDoubtful || tracker.trackNextTime(key)) return result;
-    // Without tracking, true may be from `delete`, and a value in the row from an assignment.
-    if (isTracked || !(result === true || partsIn(row).includes(result))) {
-      this.#unassignedKey ??= key;
-    }
+    // Without tracking, a value in the row may be from an assignment.
+    if (isTracked || !partsIn(row).includes(result)) this.#unassignedKey ??= key;
     return result;
   }
 
@@ -97,8 +95,8 @@ export class GivenRows implements WriteObserver {
     if (this.#unassignedKey !== undefined) {
       const message =
         `the callback of update for ${pathOfRow(field, 'largeMap', this.#unassignedKey)} has ` +
-        'assigned nothing, and has returned a value that is not stored. Assign to the row, as in ' +
-        'row.cents += 1. If nothing is to change, put the body of the callback in braces';
+        'assigned nothing, and has returned a number, which is not stored. Assign to the row, as ' +
+        'in row.cents += 1. If nothing is to change, let the callback return nothing';
       throw new RowError(message);
     }
     if (this.#returnedKey !== undefined) {

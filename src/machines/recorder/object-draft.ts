@@ -4,7 +4,7 @@ import { ABSENT, DraftRow } from './draft-row.ts';
 import { FieldTraps } from './draft-traps.ts';
 import { DraftRows } from './keyed-drafts.ts';
 import type { Keyed } from './overlays.ts';
-import { areSeparate, rowsOf } from './separate-rows.ts';
+import { areSeparate, isCollection, rowsOf } from './separate-rows.ts';
 import { type Fields, setField, shapeOf } from './shapes.ts';
 import type { StateAccess } from './state-access.ts';
 
@@ -46,7 +46,9 @@ export class ObjectDraft extends FieldTraps implements TableDraft {
     const { field, rows, shown } = this;
     const used = rows.used();
     const values = used.map(({ now }) => now);
-    if (used.some(({ isChanged }) => isChanged) && !areSeparate(shown, values)) {
+    const shares = used.some(({ isChanged }) => isChanged) && !areSeparate(shown, values);
+    // The collector refuses the rows of a collection that share an object.
+    if (shares && !isCollection(this.#access.shape?.declaredValueOf(field as string), shown)) {
       return changes.addRow(null, 'record', field, new DraftRow(ABSENT, shown));
     }
     changes.claim(field, shown);

@@ -1,13 +1,17 @@
 // Decides whether a plain object in a top-level field is a table, whose keys are its rows.
 //
 // A row is copied and logged by itself, which would part two keys that hold the same object. So
-// such an object stays one row, and keeps what it shares.
+// such an object stays one row, and keeps what it shares. A collection would outgrow one row, so no
+// command may make its keys share an object.
 import { isReadOnly } from '../../encoding/msgpackr/index.ts';
-import { isObject } from '../../lib/check-arguments.ts';
-import { isShareable, shapeOf } from './shapes.ts';
+import { isObject, isPlainObject } from '../../lib/check-arguments.ts';
+import { sharedObject } from './refusals.ts';
+import { isShareable, pathOfRow, pathOfTable, shapeOf } from './shapes.ts';
 import { partsIn } from './watched-value.ts';
 
-type SearchSteps = Generator<undefined, boolean, undefined>;
+type SearchSteps<R> = Generator<undefined, R, undefined>;
+/** The indexes of two rows that hold the same object. Without a second one, that is their owner. */
+type Sharing = readonly [at: number, other: number | undefined];
 
 const ROWS_PER_SLICE = 2048;
 
@@ -20,16 +24,31 @@ export function isObjectTable(stored: object): boolean {
 }
 
 /** Like `isObjectTable`, but in slices, and for a plain object that may have changed. */
-export function* findObjectTable(object: object): SearchSteps {
+export function* findObjectTable(object: object): SearchSteps<boolean> {
   const rows = isReadOnly(object) ? undefined : rowsOf(object);
-  const isTable = rows !== undefined && (yield* search(object, rows));
+  const isTable = rows !== undefined && (yield* search(object, rows)) === undefined;
   KNOWN.set(object, isTable);
   return isTable;
 }
 
 /** True if no two of these rows share an object, and none holds its owner. */
 export function areSeparate(owner: object, rows: readonly unknown[]): boolean {
-  return finished(search(owner, rows));
+  return finished(search(owner, rows)) === undefined;
+}
+
+/** True if `state` declares the field as a plain object, and `object` has other keys than that. */
+export function isCollection(declared: unknown, object: object): boolean {
+  return isPlainObject(declared) && Object.keys(object).some((k) => !Object.hasOwn(declared, k));
+}
+
+/** Throws unless the rows of this plain object are separate. */
+export function requireSeparate(field: string, object: object): void {
+  const sharing = finished(search(object, rowsOf(object) ?? []));
+  if (sharing === undefined) return;
+  const keys = Object.keys(object);
+  const pathOf = (at: number | undefined) =>
+    at === undefined ? pathOfTable(field) : pathOfRow(field, 'object', keys[at]);
+  throw sharedObject(pathOf(sharing[0]), pathOf(sharing[1]));
 }
 
 /** Undefined if the object has a symbol, a getter or a hidden property, which a copy refuses. */
@@ -43,21 +62,23 @@ export function rowsOf(object: object): readonly unknown[] | undefined {
   return rows;
 }
 
-function* search(owner: object, rows: readonly unknown[]): SearchSteps {
+function* search(owner: object, rows: readonly unknown[]): SearchSteps<Sharing | undefined> {
   const holders = new Map<object, number>();
   for (let at = 0; at < rows.length; at++) {
     if (at % ROWS_PER_SLICE === ROWS_PER_SLICE - 1) yield;
     if (!isObject(rows[at])) continue;
     for (const part of partsIn(rows[at])) {
       if (!isObject(part)) continue;
-      if (part === owner || ((holders.get(part) ?? at) !== at && !isShareable(part))) return false;
+      if (part === owner) return [at, undefined];
+      const other = holders.get(part) ?? at;
+      if (other !== at && !isShareable(part)) return [at, other];
       holders.set(part, at);
     }
   }
-  return true;
+  return undefined;
 }
 
-function finished(steps: SearchSteps): boolean {
+function finished<R>(steps: SearchSteps<R>): R {
   for (;;) {
     const { done, value } = steps.next();
     if (done === true) return value;

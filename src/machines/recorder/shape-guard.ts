@@ -33,6 +33,8 @@ export interface DefaultsGuard {
 export interface ShapeGuard {
   readonly indexes: IndexGuard;
   defaultsOf(field: string | null): DefaultsGuard | undefined;
+  /** What `state` returns in this field. */
+  declaredValueOf(field: string): unknown;
   /** The error for reading a field that the state lacks. Undefined if it is not declared either. */
   missingField(field: string): Error | undefined;
   /** Throws if the change removes something that is declared. `draft` has all changes. */

@@ -1,6 +1,6 @@
 // The draft of the state. A field that holds a table gives the draft of that table, and any other
 // field is a row.
-import { isObject } from '../../lib/check-arguments.ts';
+import { isObject, isPlainObject } from '../../lib/check-arguments.ts';
 import type { EntryStore } from '../values/large-map/entry-store.ts';
 import { LargeMap } from '../values/large-map/large-map.ts';
 import { ArrayDraft } from './array-draft.ts';
@@ -11,7 +11,8 @@ import { DraftRows, KeyedDraft } from './keyed-drafts.ts';
 import { ObjectDraft } from './object-draft.ts';
 import { type Keyed, KeyedFields, type List } from './overlays.ts';
 import { QueriedMap } from './queried-map.ts';
-import { isObjectTable } from './separate-rows.ts';
+import { type StateUse, USE } from './returned-state.ts';
+import { isCollection, isObjectTable, requireSeparate } from './separate-rows.ts';
 import { type TableType, tableShapeOf } from './shapes.ts';
 import type { StateAccess } from './state-access.ts';
 import { StoreDraft } from './store-draft.ts';
@@ -73,8 +74,9 @@ class FieldRows extends DraftRows {
         if (isObject(row.now) && row.draft.finishAs?.(changes, row.now)) return;
       }
       const shape = tableShapeOf(row.now);
-      if (shape === undefined) changes.addRow(null, 'record', field, row);
-      else changes.addTable(field, shape, row.now as object);
+      if (shape !== undefined) return changes.addTable(field, shape, row.now as object);
+      this.#checkCollection(field, row);
+      changes.addRow(null, 'record', field, row);
     });
   }
 
@@ -92,6 +94,14 @@ class FieldRows extends DraftRows {
     return new TableField(stored, tableDraft(this.access, this.#overlays, field, shape, stored));
   }
 
+  /** A collection that is stored with shared objects, as by 0.8.0, may go on sharing them. */
+  #checkCollection(field: string, { now, was }: DraftRow): void {
+    const { hasObjectTables, shape } = this.access;
+    if (!hasObjectTables || !isPlainObject(now)) return;
+    if (isPlainObject(was) && !isObjectTable(was)) return;
+    if (isCollection(shape?.declaredValueOf(field), now)) requireSeparate(field, now);
+  }
+
   #readValue(field: string, stored: object): DraftRow {
     const { access } = this;
     if (!access.hasObjectTables || !isObjectTable(stored)) {
@@ -105,11 +115,24 @@ class FieldRows extends DraftRows {
 }
 
 class StateDraft extends FieldTraps<FieldRows> implements TableDraft {
+  readonly #use: StateUse = { isListed: false, isAssigned: false };
+
   override get(target: object, key: string | symbol): unknown {
+    if (key === USE) return this.#use;
     const value = this.rows.get(key);
     if (value !== undefined) return value;
     this.rows.checkDeclared(key);
     return super.get(target, key);
+  }
+
+  override set(target: object, key: string | symbol, value: unknown): boolean {
+    this.#use.isAssigned = true;
+    return super.set(target, key, value);
+  }
+
+  override ownKeys(): string[] {
+    this.#use.isListed = true;
+    return super.ownKeys();
   }
 
   finish(changes: ChangeCollector): void {

@@ -1,4 +1,4 @@
-// Finds out whether the callback of `LargeMap.update` has returned a value that it should assign.
+// Finds out whether the callback of `LargeMap.update` has returned a number that it should assign.
 //
 // `(row) => row.cents + 1` and `(row) => (row.cents = 5)` may both return 5, and leave the row as
 // it was. Only a proxy can tell them apart, and that would slow down every update. So a step with
@@ -15,6 +15,8 @@ export class UpdateWatch {
   readonly #originals: Map<unknown, object> | undefined;
   #mayHaveAssigned = false;
   #lastRead: unknown;
+  /** A setter of a Date that changes nothing returns one of these. */
+  #times: Set<unknown> | undefined;
 
   constructor(row: object, isTracked: boolean) {
     this.#before = new WatchedValue(row);
@@ -27,9 +29,10 @@ export class UpdateWatch {
     return this.#originals?.get(value) ?? value;
   }
 
-  /** A guard such as `row.left > 0 && row.left--` returns false, and `??=` what it has read. */
+  /** `??=` and a guard such as `row.left && row.left--` return what they have read. */
   mayHaveDropped(result: unknown): boolean {
-    if (result === undefined || result === false || typeof result === 'object') return false;
+    if (typeof result !== 'number' && typeof result !== 'bigint') return false;
+    if (this.#times?.has(result)) return false;
     return !(this.#mayHaveAssigned || result === this.#lastRead || this.#before.isChanged);
   }
 
@@ -38,7 +41,8 @@ export class UpdateWatch {
     const shape = shapeOf(value);
     if (shape !== 'record' && shape !== 'array') {
       // The methods of a Map, a Set or a Date do not work behind a proxy.
-      this.#mayHaveAssigned = true;
+      if (shape === 'date') this.#times = (this.#times ?? new Set()).add((value as Date).getTime());
+      else this.#mayHaveAssigned = true;
       return value;
     }
     const proxy = this.#proxies?.get(value) ?? new Proxy(value, this.#traps());

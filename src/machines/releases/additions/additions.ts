@@ -221,6 +221,11 @@ export class Additions implements AdditionPace, ShapeGuard {
     for (const field of fields) setField(copy as object, field, valueIn(first, field));
   }
 
+  declaredValueOf(field: string): unknown {
+    const { fields, state } = this.#declared;
+    return fields.includes(field) ? valueIn(state, field) : undefined;
+  }
+
   missingField(field: string): Error | undefined {
     if (!this.#gaps.fields.includes(field)) return undefined;
     const obstacle = this.#obstacleOfField(field);

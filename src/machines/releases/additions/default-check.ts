@@ -39,6 +39,7 @@ export class DefaultCheck {
     const shapeWith = (own: DefaultsGuard | undefined): ShapeGuard => ({
       indexes: shape.indexes,
       defaultsOf: (field) => (field === rewrite.field ? own : shape.defaultsOf(field)),
+      declaredValueOf: (field) => shape.declaredValueOf(field),
       missingField: (field) => shape.missingField(field),
       checkKept: () => undefined,
     });

@@ -6,13 +6,14 @@ import { openReply } from '../../../../src/machines/envelopes/open-reply.ts';
 import { bareScope } from '../../../../src/machines/values/bare-scope.ts';
 import { withIndexScope } from '../../../../src/machines/values/large-map/index-scope.ts';
 
-const ROW = { cents: 5, limit: 6, paid: true, tags: new Set(['a']), deep: { list: [1] } };
+const ROW = { cents: 5, at: new Date(6), paid: true, tags: new Set(['a']), deep: { list: [1] } };
+const EFFECTS = { timers: { tick: () => undefined }, outbox: { mail: {} } };
 const entryAt = (index, machineVersion = 1) => ({ index, term: 1, timeMs: 1, machineVersion });
 const accounts = () => ({ runs: 0, rows: new LargeMap([['ann', ROW]], { indexes: { n: 'n' } }) });
 
 /** Returns the result and the state. If the command fails, the state must be as it was. */
 function run(command, state = accounts) {
-  const Machine = defineMachine({ strict: true, state, commands: { command } });
+  const Machine = defineMachine({ state, commands: { command }, ...EFFECTS });
   const machine = Machine.create();
   const digest = machine.digest();
   try {
@@ -31,9 +32,9 @@ const updating = (change) => (state) => ++state.runs && state.rows.update('ann',
 test.each([
   (row) => row.cents + 100,
   (row) => row.cents + 1,
-  (row) => `${row.cents} cents`,
+  (row) => row.at.getTime() + 1,
   (row) => row.deep.list.length * 2,
-  (row) => row.cents > 0 && row.cents < 9 && !row.missing,
+  (row) => BigInt(row.cents) + 1n,
 ])('update refuses %s', (change) => {
   expect(() => run(updating(change))).toThrow('state.rows.get("ann") has assigned nothing');
 });
@@ -48,6 +49,9 @@ test.each([
   (row) => row.deep.list.push(),
   (row) => row.tags.add('a').size,
   (row) => delete row.missing,
+  (row) => row.at.setUTCHours(0),
+  (row) => row.deep.list.includes(1) || row.deep.list.push(1),
+  (row) => (row.paid ? 'already' : (row.paid = true)),
 ])('update accepts %s, and its command counts once', (change) => {
   const [result, { rows, runs }] = run(updating(change));
   expect([result, runs, rows.get('ann').cents]).toEqual([true, 1, 5]);
@@ -64,6 +68,35 @@ test('a command that returns a new state fails, unless it has changed the state 
   expect(run((s) => ({ n: s.n++, users: {} }), state)[1].n).toBe(2);
   for (const result of [{ n: 1, users: {} }, { n: 2 }, { n: 1, users: 0 }]) {
     expect(run(() => result, state)[0]).toEqual(result);
+  }
+});
+
+test('a result that only has the names of the fields is no new state', () => {
+  const claim = ({ jobs }) => ({ jobs: jobs.filter((job) => !job.isTaken) });
+  expect(run(claim, () => ({ jobs: [{ isTaken: true }] }))[0]).toEqual({ jobs: [] });
+  const state = () => ({ n: 1 });
+  const take = (s) => {
+    s.n -= 0;
+    return { n: 0 };
+  };
+  expect(run(take, state)[0]).toEqual({ n: 0 });
+  expect(() => run(({ n }) => ({ n: n + 1 }), state)).toThrow('Assign state.n instead');
+});
+
+test.each([
+  [Float64Array.of(1, Number.NaN), Float64Array.of(1, 2)],
+  [Float32Array.of(1, Number.NaN), Float32Array.of(1, 2)],
+  [new Date(Number.NaN), new Date(0)],
+  [Number.NaN, 'NaN'],
+])('%o is refused in a row, a message and a timer', (bad, good) => {
+  for (const write of [
+    (state, value) => void (state.runs = [value]),
+    (state, value) => void state.rows.set('bob', { value }),
+    (_, value, { enqueue }) => void enqueue('mail', { value }),
+    (_, value, { after }) => void after(1, 'tick', { value }),
+  ]) {
+    expect(() => run((state, _, context) => write(state, bad, context))).toThrow('with NaN');
+    run((state, _, context) => write(state, good, context));
   }
 });
 

@@ -3,6 +3,7 @@
 import { defineMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
+import { DEFINITION } from '../../../../src/machines/definition/check-definition.ts';
 import {
   applyRows,
   checkRows,
@@ -10,6 +11,7 @@ import {
   readOnly,
 } from '../../../../src/machines/recorder/index.ts';
 import { readsNone, takeReadWatch } from '../../../../src/machines/recorder/read-watch.ts';
+import { Additions } from '../../../../src/machines/releases/additions/additions.ts';
 import { bareScope } from '../../../../src/machines/values/bare-scope.ts';
 import { withIndexScope } from '../../../../src/machines/values/large-map/index-scope.ts';
 import { encodeSlices } from '../../../../src/machines/values/slices/encode-slices.ts';
@@ -19,6 +21,7 @@ import { onManualClock } from '../../../support/open-cluster/members.ts';
 
 const rowsOf = (count) => Array.from({ length: count }, (_, n) => ({ n }));
 const usersOf = (count) => Object.fromEntries(rowsOf(count).map((row) => [`u${row.n}`, row]));
+const toFront = (rows, at) => [rows[at], ...rows.filter((row) => row !== rows[at])];
 const record = (state, command) => recordStep(new PendingState(state), command);
 
 test('a command neither lists nor reads the other keys of an object', () => {
@@ -39,12 +42,18 @@ test.each([
   [(s) => (s.rows = s.rows.filter(({ n }) => n !== 5 && n !== 70)), ['splice', 'splice']],
   [(s) => (s.rows = [...s.rows, { n: 0 }]), ['splice', 'put']],
   [(s) => (s.rows = s.rows.map((row) => (row.n === 5 ? { n: 0 } : row))), ['put']],
+  [(s) => s.rows.push({ n: 5 }) && s.rows.sort((a, b) => a.n - b.n), ['splice', 'put']],
+  [(s) => s.rows.sort((a, b) => a.n - b.n).at(-1).n++, ['put']],
+  [(s) => (s.rows = toFront(s.rows, 95)), ['splice', 'splice', 'put']],
+  [(s) => (s.ids = toFront(s.ids, 95)), ['splice', 'splice', 'put']],
+  [(s) => (s.bits = s.bits.filter((_, at) => at !== 5 && at !== 70)), ['splice', 'splice']],
   [(s) => (s.users = { ...s.users, u5: { n: 0 } }), ['put']],
   [(s) => (s.map = new Map([...s.map].slice(1))), ['delete']],
   [(s) => (s.users.u5.n = structuredClone(s.users).u6.n), ['put']],
   [(s) => Object.freeze(s.users).u5.n++, ['put']],
 ])('%s logs only %s', (command, kinds) => {
   const state = { rows: rowsOf(100), users: usersOf(100), map: new Map(rowsOf(100).entries()) };
+  Object.assign(state, { ids: Object.keys(state.users), bits: state.rows.map(({ n }) => n % 3) });
   const { bytes, changes } = record(state, command);
   expect(changes.map(({ kind }) => kind)).toEqual(kinds);
   expect(bytes.length).toBeLessThan(60);
@@ -60,6 +69,40 @@ test.each([
   const run = () => record({ rows: rowsOf(3), users: usersOf(3) }, command);
   expect(run).toThrow(text.split(' and ')[0]);
   expect(run).toThrow(text.split(' and ').at(-1).split(' hold')[0]);
+});
+
+/** Runs the commands on a stored state that may differ from the declared one. */
+function stateAfter(stored, ...commands) {
+  const state = () => ({ users: {}, seeded: { root: {} }, game: { players: [{}], current: null } });
+  const shape = new Additions(defineMachine({ state, commands: {} })[DEFINITION]);
+  const all = { ...state(), ...stored };
+  for (const command of commands) {
+    applyRows(all, recordStep(new PendingState(all, shape), command).bytes);
+  }
+  return all;
+}
+
+const ROLES = ['member'];
+const sharing = () => ({ ann: { roles: ROLES }, bob: { roles: ROLES } });
+
+test.each([
+  (s) => Object.assign(s.users, sharing()),
+  (s) => Object.assign(s.seeded, sharing()),
+  (s) => (s.users = sharing()),
+  (s) => (s.users = { ...s.users, ...sharing() }),
+])('%s cannot turn a collection into one row', (command) => {
+  expect(() => stateAfter({}, command)).toThrow(/\.bob and state\.\w+\.ann hold the same/);
+});
+
+test('declared keys may share an object, and so may a collection that is stored like that', () => {
+  const { game, users } = stateAfter(
+    { users: structuredClone(sharing()) },
+    (s) => (s.game.current = s.game.players[0]),
+    (s) => (s.game.current.n = 1),
+    (s) => (s.users.eve = { ...s.users.ann }),
+    (s) => s.users.bob.roles.push('admin'),
+  );
+  expect([game.players, users.eve.roles]).toEqual([[{ n: 1 }], ['member', 'admin']]);
 });
 
 test('__proto__ is a key like any other, and reaches no prototype', () => {
