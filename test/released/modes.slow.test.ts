@@ -56,6 +56,27 @@ describe.each(Object.keys(MODES))('a %s machine of 0.8.0', (mode) => {
   });
 });
 
+test.each([
+  // A command may have deleted the field.
+  ['transactional', undefined, undefined],
+  ['transactional', true, 7],
+  // The declarations of its indexes show that it was strict.
+  ['strict', undefined, 7],
+])(
+  'a backup of a %s machine, with strict: %s, gets %s in a missing field',
+  async (mode, strict, value) => {
+    const { clock, folder } = unpackStore(mode, 'backups');
+    const [self, data] = [{ id: 'a', address: await freeAddress() }, `${folder}-new`];
+    await recover(folder, data, { cluster: 'new', ...self });
+    const defineMachine = (given) =>
+      library.defineMachine({ ...given, strict, state: () => ({ ...given.state(), missing: 7 }) });
+    const machines = { bank: bankOf({ ...library, defineMachine }, mode) };
+    const { bank } = (await open({ name: 'new', data, clock, machines, members: [self] })).machines;
+    await bank.open('cy');
+    expect((await bank.all()).missing).toBe(value);
+  },
+);
+
 test.each(['log', 'mixed'])('a machine on a bare node of 0.8.0 opens from %s', async (name) => {
   const { clock, expected, folder, jump, rounds } = unpackStore('bare', name);
   const { bank, node } = await openBareNode(library, file, folder, clock);
