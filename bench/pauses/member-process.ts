@@ -2,6 +2,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import type { NodeStatus } from 'coxswain';
+import { ownAuthorization } from '../processes/own-authorization.ts';
 import type { BankSummary, Container } from './bank.ts';
 
 export interface MemberSetting {
@@ -73,7 +74,7 @@ export class MemberProcess {
 
   /** A metric of the machine, or 0 if it has none yet. */
   async metric(name: string): Promise<number> {
-    const headers = { connection: 'close' };
+    const headers = { connection: 'close', ...ownAuthorization() };
     const text = await (await fetch(`http://${this.#setting.http}/metrics`, { headers })).text();
     return Number(
       new RegExp(`^coxswain_custom_machine_${name}\\S* (\\S+)`, 'm').exec(text)?.[1] ?? 0,
