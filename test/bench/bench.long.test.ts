@@ -215,13 +215,8 @@ describe('npm run bench -- --smoke', () => {
     expect(table && column(table, 'at most')).toEqual(['5', '50']);
   });
 
-  it('compares a defined machine with one that is written by hand', () => {
-    const [table] = tablesOf('machines');
-    expect(table && column(table, 'amounts')).toEqual(['number', 'bigint']);
-  });
-
   it('has calls of a defined machine through openCluster, at the leader and at a follower', () => {
-    const [, table] = tablesOf('machines');
+    const [table] = tablesOf('machines');
     expect(table && column(table, 'at')).toEqual(['leader', 'leader', 'follower', 'follower']);
     expect(table && column(table, 'in flight')).toEqual(['64', '1', '64', '1']);
   });

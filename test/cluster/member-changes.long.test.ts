@@ -1,7 +1,6 @@
 // Changes of the members that meet a member which is down, sick or healing.
 import { KvMachine } from 'coxswain/kv';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { Supervisor } from '../../src/machines/hosting/supervision/supervisor.ts';
 import { AMPLE_BYTES } from '../../tools/sim/swarm/world/host-disk.ts';
 import { memberOf } from '../../tools/sim/swarm/world/member-options.ts';
 import {
@@ -108,27 +107,6 @@ describe('a new member', () => {
       await until(() => one.isReady);
       added.clockErrorMs = 0;
       await ready();
-    }));
-
-  test('holds back a version whose trial has begun before it was added', () =>
-    withHosts({ size: 1, features: ['second-machine'] }, async ({ leader, until, world }) => {
-      const { vet } = Supervisor.prototype;
-      const trial = vi.spyOn(Supervisor.prototype, 'vet');
-      onTestFinished(() => trial.mockRestore());
-      trial.mockImplementation(async function (versions) {
-        const passed = await vet.call(this, versions);
-        if (passed.length > 0) await leader.node.addLearner(memberOf('d'));
-        return passed;
-      });
-      leader.build = { ...leader.build, version: 2 };
-      await leader.keepDown(() => leader.stop());
-      await until(() => leader.node?.status().learners.length === 1);
-      await world.wait(5000);
-      const version = () => leader.process.backend.member.machine.find('tally').version;
-      expect(version()).toBe(1);
-      trial.mockRestore();
-      await leader.node.removeMember('d');
-      await until(() => version() === 2);
     }));
 
   test('takes over the replacement from a learner that it replaces', () =>

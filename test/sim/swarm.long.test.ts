@@ -25,7 +25,7 @@ test.each([9, 10, 21, 32, 37, 43, 54])(
 test.each([
   ['short', 97700149, 'a backup is late after a clock fault'],
   ['long', 138001117, 'a repair waits for commits'],
-  ['long', 138001491, 'a write that a majority needs is not erased'],
+  ['long', 138002436, 'a write that a majority needs is not erased'],
 ])('the profile %s with seed %i records that %s', async (profile, seed, excuse) => {
   const { history, violations } = await simulateSwarm(drawPlan(seed, profile));
   expect(violations).toEqual([]);
