@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { ReaderTable } from '../../src/http/readers/reader-table.ts';
 import { readerMetrics } from '../../src/monitor/reader-metrics.ts';
+import { OWN_TOKEN } from '../support/http/own-token.ts';
 import { ask, listen, until } from '../support/http/served.ts';
 import {
   allReady,
@@ -47,7 +48,7 @@ test('each member lists the readers of all members, or names those that it lacks
 test.each(['member', 'worker', 'sharing process'])(
   'a %s is listed, and has one series for each namespace',
   async (kind) => {
-    const token = 'the-token-of-the-worker';
+    const token = OWN_TOKEN;
     const member = await open(
       kind === 'sharing process' ? { data: tempFolder(), shared: true } : { data: ':memory:' },
     );

@@ -164,7 +164,7 @@ async function repaired(source: Untyped) {
   const machine: Untyped = Holder.create();
   const received = new ReceivedState(machine, new ManualClock());
   for (const chunk of source.capture('copy').next().value.chunks) received.add(chunk);
-  await received.restore(context as never, async () => undefined);
+  await received.restore(async () => undefined);
   return machine;
 }
 

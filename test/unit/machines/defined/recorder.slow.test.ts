@@ -197,6 +197,10 @@ describe('the undo of a LargeMap', () => {
     }
     expect(unfinished).toBe(0);
     outcomes.delete('a stack overflow has interrupted a write to state.large; use less recursion');
+    // An overflow may also come before the write, while its value is encoded.
+    outcomes.delete(
+      'a write was refused, and the step has caught that error: Maximum call stack size exceeded',
+    );
     expect([...outcomes].sort()).toEqual(['recorded', 'unchanged']);
   });
 
