@@ -365,6 +365,14 @@ export type ErrorCode =
    */
   | 'ERR_SCHEMA'
   /**
+   * `caughtUp` has found that the target lacks rows of the source. The replication continues.
+   *
+   * - no command: Rows are rejected. The message names one, and `rejected()` lists them. Correct
+   *   the target or the rows, and call again.
+   * - no command: With `tables: 'all'`, a table was skipped or is new. The message has the remedy.
+   */
+  | 'ERR_INCOMPLETE'
+  /**
    * `cutOver` has found that the application cannot move to the target yet.
    *
    * - no command, retryable: The source is still being written. Stop its writers, and call again.

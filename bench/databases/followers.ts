@@ -41,7 +41,7 @@ export const subscription: Follower = {
 function ownFollower(
   name: string,
   needs: string,
-  options: Pick<SyncTablesOptions, 'capture' | 'notify'>,
+  options: Pick<SyncTablesOptions, 'capture' | 'notify' | 'sweepMs'>,
 ): Follower {
   return {
     name,
@@ -66,5 +66,5 @@ export const notified: Follower = ownFollower('syncTables, notify', 'select', { 
 export const timestamps: Follower = ownFollower(
   'syncTables, timestamps',
   'create index on item (updated_at, id)',
-  { capture: 'timestamps' },
+  { capture: 'timestamps', sweepMs: 3_600_000 },
 );

@@ -47,6 +47,8 @@ export async function copyWhatIsNew(out: Output, servers: Servers): Promise<void
       to: fromPg(archive),
       tables: ['orders'],
       capture: 'timestamps',
+      // Deleted rows have no time, so they are found by a comparison of all keys.
+      sweepMs: 3_600_000,
     });
     await sync.caughtUp();
     out.say(`${when}: ${counted(sync.status().recordsSynced, 'row')} copied`);

@@ -18,7 +18,7 @@ export async function monitor(out: Output, servers: Servers): Promise<void> {
   const options = { from: fromPg(servers.shop), to: fromPg(budget), tables };
   await using sync = await syncTables(options);
   await servers.shop.query("insert into orders (item, price) values ('samovar', 250)");
-  await sync.caughtUp();
+  await sync.caughtUp().catch(({ code }) => out.say(`caughtUp rejects with ${code}`));
   show(out, sync);
   for (const { key, message } of await sync.rejected()) {
     out.say(`order ${key['id']} was refused: ${message}`);

@@ -37,7 +37,7 @@ export async function runOnSqlite(out: Output, driver: SqliteUnderTest): Promise
 
   out.section('Monitoring', 'The target refuses a row, and all others are written.');
   shop.exec("insert into orders (item, price) values ('samovar', 250), ('sugar', 1)");
-  await sync.caughtUp();
+  await sync.caughtUp().catch(({ code }) => out.say(`caughtUp rejects with ${code}`));
   for (const { key, message } of await sync.rejected()) {
     out.say(`order ${key['id']} was refused: ${message}`);
   }

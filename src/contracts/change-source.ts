@@ -50,13 +50,19 @@ export interface SourceDescription {
   readonly tables: readonly TableShape[];
   /** With `isPartial`: the tables that cannot be followed now. They are left out of `tables`. */
   readonly suspended?: readonly SuspendedTable[] | undefined;
-  /**
-   * Reasons to refuse a new stream, each with its remedy. A stream that has a cursor continues, and
-   * logs them as warnings. A fault that would lose data is no objection: `describe` rejects for it.
-   */
+  /** Reasons to refuse the stream, each with its remedy. */
   readonly objections?: readonly string[] | undefined;
-  /** Tables in which the source can miss changes. The stream logs them, and lists them. */
-  readonly blindSpots?: readonly { readonly table: string; readonly reason: string }[] | undefined;
+  /** The stream is refused unless its options accept all of these. */
+  readonly blindSpots?: readonly BlindSpot[] | undefined;
+}
+
+/** Changes to a table that its source can miss. */
+export interface BlindSpot {
+  readonly table: string;
+  /** What is missed. It may end with a colon and the SQL statement that removes the blind spot. */
+  readonly reason: string;
+  /** The option that limits the damage, and so accepts it. Default `copyEveryMs`. */
+  readonly acceptedBy?: 'sweepMs' | 'overlapMs' | 'copyEveryMs' | undefined;
 }
 
 /** A table that waits until it is corrected, while the other tables are replicated. */

@@ -1,6 +1,7 @@
 export type { HardState, LogPosition, MemberId, TermRun } from '../raft/index.ts';
 export type { Batch, Cascade, ChangeSink, StreamPosition } from './change-sink.ts';
 export type {
+  BlindSpot,
   Change,
   ChangedRows,
   ChangeSource,

@@ -38,7 +38,7 @@ export function createSource(
   const database = from;
   if (isMysqlDatabase(database)) return new MysqlSource({ database, tables, clock, logger });
   if (capture === 'timestamps') {
-    return new PostgresTimestampSource({ database, tables, overlapMs, clock, logger });
+    return new PostgresTimestampSource({ database, tables, overlapMs, clock });
   }
   const isPacked = 'connect' in to && !isMysqlDatabase(to);
   const capturing = { install, ignoresTriggers, isPacked, notify };

@@ -84,13 +84,14 @@ export interface SyncTablesOptions {
    */
   readonly notify?: boolean | undefined;
   /**
-   * With timestamps, and for MariaDB and MySQL, whose triggers do not notice `truncate`: how often
-   * to look for deleted rows, in ms, which means comparing all keys. Default 1 hour.
+   * How often to look for deleted rows, in ms, which means comparing all keys. It accepts that they
+   * stay in the target until then: with timestamps and no `deletedColumn`, or after a `truncate` in
+   * MariaDB or MySQL without the privilege `process`. Default: 1 hour with timestamps, else never.
    */
   readonly sweepMs?: number | undefined;
   /**
-   * With timestamps: how long transactions may take if the role is not a member of
-   * `pg_read_all_stats`, in ms. Changes of longer ones are missed. Default 60 000.
+   * With timestamps: how long transactions may take, in ms. It is required on a standby, and for a
+   * role that is not a member of `pg_read_all_stats`. Changes of longer transactions are missed.
    */
   readonly overlapMs?: number | undefined;
   /**
@@ -123,7 +124,8 @@ export interface SyncTablesOptions {
   readonly between?: readonly [from: string, to: string] | undefined;
   /**
    * How often all tables are copied again, in ms, which repairs what no trigger has captured. With
-   * 86 400 000, that is at midnight UTC. It is skipped while a copy is under way. Default: never.
+   * 86 400 000, that is at midnight UTC. It is skipped while a copy is under way. It accepts tables
+   * in which changes can be missed, such as those in MyISAM. Default: never.
    */
   readonly copyEveryMs?: number | undefined;
   /** Default: warnings, errors and recoveries are printed to stderr. */

@@ -83,12 +83,16 @@ export async function assembleStream(
   const converters = { convert: options.convert, tables, hasZeroDates };
   const isSwept = options.deletes !== 'keep';
   const naming = { name: options.name, isAll: all !== undefined };
-  const setup = { source, sink, tables, ...naming, converters, isSwept, logger };
+  // With `deletes: 'keep'`, rows that the source has deleted may stay anyway.
+  const accepting = (['sweepMs', 'overlapMs', 'copyEveryMs'] as const).filter(
+    (option) => options[option] !== undefined || (option === 'sweepMs' && !isSwept),
+  );
+  const setup = { source, sink, tables, ...naming, converters, isSwept, accepting };
   const checked = await checkSetup(setup, signal);
-  const { objections, stream } = checked;
+  const { stream } = checked;
   const isResynced = options.onLost !== 'stop';
   const isTimed = options.capture === 'timestamps';
-  const { sweepMs = HOUR_MS, pollMs = isTimed ? 1000 : 100 } = options;
+  const { sweepMs = isTimed ? HOUR_MS : undefined, pollMs = isTimed ? 1000 : 100 } = options;
   const { from } = options;
   const hasTriggers = !isTimed && ('connect' in from || 'transact' in from);
   const sync = new TableSync({
@@ -99,7 +103,7 @@ export async function assembleStream(
     all,
     clock,
     logger,
-    objections,
+    accepting,
     converters,
     probes: { source: createProbe(options.from, clock), target: createProbe(options.to, clock) },
     readers: hasTriggers ? readersOf(from, clock, logger) : undefined,

@@ -89,9 +89,7 @@ export async function syncTwoWay(options: SyncTwoWayOptions): Promise<TwoWaySync
   const fromPrimary = await assembleDirection(options, true, signal);
   const fromSecondary = await assembleDirection(options, false, signal);
   const directions = [fromPrimary, fromSecondary];
-  const isNew = !directions.some(({ checked }) => checked.hasCursor);
-  const logger = guardLogger(options.logger);
-  await checkPair(fromPrimary, fromSecondary, { isNew, logger }, signal);
+  await checkPair(fromPrimary, fromSecondary, guardLogger(options.logger), signal);
   for (const { source } of directions) await source.install(signal);
   const sync = new TwoWaySync(fromPrimary.sync, fromSecondary.sync, options.clock ?? systemClock);
   if (options.start === false) return sync;

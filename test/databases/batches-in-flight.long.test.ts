@@ -2,6 +2,7 @@
 import { fromPg, type SqlDatabase, type TableSync } from 'coxswain/databases';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../src/host/index.ts';
+import { drained } from '../support/databases/drained.ts';
 import { hasty } from '../support/databases/hasty-clock.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 
@@ -59,7 +60,7 @@ describe.skipIf(server === undefined)('with two batches in flight, nothing is lo
   const catchUp = async (work: () => Promise<void>) => {
     [hasWritten, reads, meanwhile] = [false, 0, work];
     await pair.from.query('insert into item select g, g from generate_series(1, 25000) g');
-    await sync.caughtUp();
+    await drained(sync);
     expect(meanwhile).toBeUndefined();
   };
   const end = async (rows: number) => {
@@ -93,7 +94,7 @@ describe.skipIf(server === undefined)('with two batches in flight, nothing is lo
     }).catch((error: unknown) => expect(error).toMatchObject({ code: 'ERR_FENCED' }));
     const next = await other;
     await pair.from.query('insert into item values (0, 0)');
-    await next?.caughtUp();
+    await drained(next);
     await next?.close();
     await expect(sync.caughtUp()).rejects.toMatchObject({ code: 'ERR_FENCED' });
     await end(25_000);
@@ -106,7 +107,7 @@ describe.skipIf(server === undefined)('with two batches in flight, nothing is lo
         update coxswain.reader set released = released - 1`);
     });
     now += 10_000;
-    await sync.caughtUp();
+    await drained(sync);
     const [error] = sync.status().recentErrors;
     expect(error?.message).toMatch(/the database was restored to an older state$/);
     await end(12_499);

@@ -73,7 +73,11 @@ describe.each(KINDS.filter((kind) => has(kind)))('a restart between two %s datab
     if (kind === 'postgres') await from.run(`create schema coxswain authorization ${role.name}`);
     await grant('select, trigger', good);
     await grant('select', bad);
-    const options = { from: role.database, name: 'growing' };
+    const options = {
+      from: role.database,
+      name: 'growing',
+      ...(kind === 'mysql' && { sweepMs: 3_600_000 }),
+    };
     await expect(restart(options)).rejects.toThrow(/grant trigger on/);
     await (await streams.start(from, to, [good], options)).close();
     const sync = await restart(options);
@@ -90,7 +94,7 @@ describe.each(KINDS.filter((kind) => has(kind)))('a restart between two %s datab
   if (kind !== 'mysql') return;
 
   test.each(['MyISAM', 'MEMORY'])(
-    'a target table in %s is refused for a new stream, and logged for an existing one',
+    'a target table in %s is refused, also for a stream that has run',
     async (engine) => {
       const { bad, restart, tables } = await twoTables();
       const remedy = `alter table \`${bad}\` engine = InnoDB`;
@@ -99,10 +103,7 @@ describe.each(KINDS.filter((kind) => has(kind)))('a restart between two %s datab
       await to.run(remedy);
       await (await streams.start(from, to, tables)).close();
       await to.run(`alter table ${bad} engine = ${engine}`);
-      await streams.start(from, to, tables);
-      // Another engine rebuilds the table, which looks the same as a replacement.
-      const warnings = [remedy, 'was altered'].map((text) => expect.stringContaining(text));
-      expect(streams.warnings).toEqual(warnings);
+      await expect(streams.start(from, to, tables)).rejects.toThrow(remedy);
     },
   );
 });

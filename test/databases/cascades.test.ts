@@ -1,6 +1,7 @@
 // Foreign keys with `on delete cascade` in the target. They delete rows that the source still has.
 import { fromMysql2 } from 'coxswain/databases';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { drained } from '../support/databases/drained.ts';
 import { mariadb, openMariadb } from '../support/databases/mariadb.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 
@@ -70,16 +71,16 @@ describe.skipIf(server === undefined)('a cascade in the target', () => {
     await pair.to.query(`create table kind (id int primary key);
       create table thing (id int primary key, kind int references kind on delete cascade)`);
     const sync = await pair.sync(['kind', 'thing'], ASKED);
-    await sync.caughtUp();
+    await drained(sync);
     await pair.from.query('truncate kind; insert into kind values (1)');
-    await sync.caughtUp();
+    await drained(sync);
     expect(await pair.same('select * from thing')).toEqual(['(5,1)']);
     // A row whose parent is gone for a while is reported, and comes back with it.
     await pair.from.query('delete from kind');
-    await sync.caughtUp();
+    await drained(sync);
     expect(await sync.rejected()).toMatchObject([{ table: 'thing', key: { id: '5' } }]);
     await pair.from.query('insert into kind values (1)');
-    await sync.caughtUp();
+    await drained(sync);
     expect(await sync.retry()).toBe(0);
     expect(await pair.same('select * from thing')).toEqual(['(5,1)']);
   });

@@ -1,5 +1,6 @@
 // The option `convert`, and zero dates.
 import { describe, expect, test } from 'vitest';
+import { drained } from '../support/databases/drained.ts';
 import { lacks, numberedRows, useSides } from '../support/databases/two-sides.ts';
 
 const open = useSides('convert');
@@ -12,9 +13,9 @@ describe.skipIf(lacks('postgres'))('convert', () => {
     const v = (value) => (value === 'forgotten' ? undefined : JSON.parse(value.slice(1)) * 10);
     const options = { convert: () => 'the table has its own', name: table };
     let sync = await start([{ from: table, convert: { v } }], options);
-    await sync.caughtUp();
+    await drained(sync);
     await from.run(`insert into ${table} values (4, 'v4'), (5, 'v{'), (6, 'forgotten')`);
-    await sync.caughtUp();
+    await drained(sync);
     const values = async () => (await to.rows(`select v from ${table} order by id`)).flat();
     expect(await values()).toEqual(['10', '20', null, '40']);
     await sync.close();
@@ -60,7 +61,7 @@ test.skipIf(lacks('mariadb', 'postgres'))('only zero dates become null in Postgr
       (2, '2024-00-00', '2024-03-01', '');
     set sql_mode = @mode`);
   const sync = await start([table], { createTables: true });
-  await sync.caughtUp();
+  await drained(sync);
   expect(await to.rows(`select * from ${table}`)).toEqual([[1, null, null, '0000-00-00']]);
   expect(await sync.rejected()).toMatchObject([{ key: { id: '2' } }]);
 });

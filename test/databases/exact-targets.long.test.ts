@@ -4,6 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { createSink } from '../../src/databases/create-sink.ts';
 import { readTableOptions } from '../../src/databases/shared/table-options.ts';
 import { systemClock as clock, silentLogger as logger } from '../../src/host/index.ts';
+import { drained } from '../support/databases/drained.ts';
 import {
   createStreams,
   has,
@@ -109,7 +110,7 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a target in %s', (
       expect(await to.rows('select id from narrow')).toEqual(ids(true));
       await to.run('delete from narrow');
       await from.run(next);
-      await sync.caughtUp();
+      await drained(sync);
     }
     expect(sync.status()).toMatchObject({ rejected: 0, errorCount: 0 });
   });
@@ -119,9 +120,9 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a target in %s', (
       insert into many select g, g % 4 from generate_series(1, 400) g`);
     await to.run('create table many (id int primary key, n int check (n = 0))');
     const sync = await streams.start(from, to, ['many']);
-    expect(sync.status()).toMatchObject({ state: 'running', rejected: 300, errorCount: 0 });
+    expect(sync.status()).toMatchObject({ state: 'incomplete', rejected: 300, errorCount: 0 });
     await from.run('update many set n = 0 where n = 1; delete from many where n = 2');
-    await sync.caughtUp();
+    await drained(sync);
     expect([sync.status().rejected, (await sync.rejected()).length]).toEqual([100, 100]);
     expect(await to.rows('select count(*) from many')).toEqual(['200']);
   });
@@ -144,7 +145,7 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a target in %s', (
     const sync = await streams.start(from, to, ['moving']);
     await alter('decimal(5, 1)');
     await from.run('insert into moving values (1, 0.12345678901234567891)');
-    await sync.caughtUp();
+    await drained(sync);
     expect(await rejectedKeys(sync)).toEqual(['1']);
     await alter('text');
     expect(await sync.retry()).toBe(0);
@@ -161,10 +162,10 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a target in %s', (
     const sync = await streams.start(from, to, ['loose']);
     const twin = kind === 'mysql' ? 'tea ' : 'Tea';
     await from.run(`insert into loose values ('${twin}', 2)`);
-    await sync.caughtUp();
+    await drained(sync);
     expect(await rejectedKeys(sync)).toEqual([twin]);
     await from.run('delete from loose where n = 2');
-    await sync.caughtUp();
+    await drained(sync);
     expect(await to.rows('select * from loose')).toEqual(['tea|1']);
     expect(await sync.rejected()).toEqual([]);
   });

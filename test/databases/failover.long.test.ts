@@ -143,7 +143,8 @@ describe.skipIf(programs === undefined || server === undefined)('after a failove
   });
 
   test('rows that are followed by their times go back to what the standby has', async () => {
-    await primary.query(`alter table account add updated_at timestamptz default '2020-01-01';
+    await primary.query(`alter table account add updated_at timestamptz not null
+      default '2020-01-01';
       insert into account values (1, 0)`);
     const tables = [{ from: 'account', columns: ['n'] }];
     const sync = await pair.sync(tables, {
@@ -151,6 +152,7 @@ describe.skipIf(programs === undefined || server === undefined)('after a failove
       clock,
       name: folder,
       capture: 'timestamps',
+      sweepMs: 3_600_000,
     });
     await isReplayed();
     await standby.query("alter system set primary_conninfo = ''");

@@ -7,6 +7,7 @@ import { fromPg, KvSink, KvSource, syncTables, type TableMap, tableMap } from 'c
 import { FileVersionStore } from 'coxswain/file';
 import { changeSettings, KvClient, KvMachine } from 'coxswain/kv';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { drained } from '../support/databases/drained.ts';
 import { withFaults } from '../support/databases/faulty.ts';
 import { type Keys, openKeys, readKeys, readRows } from '../support/databases/keys.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
@@ -52,7 +53,7 @@ describe.skipIf(server === undefined)('keys that fill a table', () => {
     const columns = { key: 'text', v: 'jsonb' };
     const read = async (map: TableMap) => {
       const sync = await start(map);
-      await sync.caughtUp();
+      await drained(sync);
       await sync.close();
       return (await pair.to.query('select v::text from whole order by key')).rows.map(({ v }) => v);
     };
@@ -166,30 +167,30 @@ describe.skipIf(server === undefined)('keys that fill a table', () => {
     await client.set('1', { n: 1 });
     await client.set('2', { n: 2 });
     const sync = await start(map);
-    await sync.caughtUp();
+    await drained(sync);
     await client.set('01', { n: 5 });
     await client.set('2', 5);
     await client.set('3', { n: 'three' });
     await client.set('4', { n: 4 });
-    await sync.caughtUp();
+    await drained(sync);
     expect(await readRows(pair.to, 'typos', 'id::text', VALUE)).toEqual([
       '1 {"n":1}',
       '2 {"n":2}',
       '4 {"n":4}',
     ]);
-    expect(sync.status()).toMatchObject({ state: 'running', errorCount: 0, rejected: 3 });
+    expect(sync.status()).toMatchObject({ state: 'incomplete', errorCount: 0, rejected: 3 });
     const expected = ['no row has the key: "01"', 'not a JSON object', 'invalid input syntax'];
     const messages = (await sync.rejected()).map(({ message }) => message);
     expect(messages).toEqual(expected.map((text) => expect.stringContaining(text)));
     await sync.close();
     // A new process finds them again.
     const again = await start(map);
-    await again.caughtUp();
+    await drained(again);
     expect(await again.rejected()).toHaveLength(3);
     await client.delete('01');
     await client.set('2', { n: 20 });
     await client.delete('3');
-    await again.caughtUp();
+    await drained(again);
     expect(again.status().rejected).toBe(0);
     expect(await same()).toBe(3);
   });

@@ -2,6 +2,7 @@
 import type { SqlDatabase } from 'coxswain/databases';
 import { describe, expect, test } from 'vitest';
 import { systemClock } from '../../src/host/index.ts';
+import { drained } from '../support/databases/drained.ts';
 import { lacks, useSides } from '../support/databases/two-sides.ts';
 
 const open = useSides('late_repairs', ['postgres']);
@@ -49,10 +50,10 @@ describe.skipIf(lacks('postgres'))('after a slow retry of rejected rows', () => 
     await from.run(`insert into ${table} select generate_series(-${count}, -1)`);
     const { options, reads } = slowRetries(to.database);
     const sync = await start([table], options);
-    await sync.caughtUp();
+    await drained(sync);
     const before = reads();
     await from.run(`insert into ${table} values (1)`);
-    await sync.caughtUp();
+    await drained(sync);
     expect(reads() > before).toBe(isRetried);
   });
 });

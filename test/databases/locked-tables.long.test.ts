@@ -1,5 +1,6 @@
 // A table that is locked in the source does not hold up the others.
 import { describe, expect, test } from 'vitest';
+import { drained } from '../support/databases/drained.ts';
 import { lacks, numberedRows, useSides } from '../support/databases/two-sides.ts';
 
 const open = useSides('locked', ['postgres', 'mariadb']);
@@ -32,7 +33,7 @@ const LOCKS = {
 async function twoTables(dialect: string, targetCheck = 'true') {
   const { from, sync, table, to } = open(dialect, 'postgres');
   const [locked, free] = [`${table}_a`, `${table}_b`];
-  const time = dialect === 'postgres' ? ', updated_at timestamptz default now()' : '';
+  const time = dialect === 'postgres' ? ', updated_at timestamptz not null default now()' : '';
   for (const name of [locked, free]) {
     await from.run(`create table ${name} (id int primary key, v text${time})`);
     await to.run(`create table ${name} (id int primary key check (${targetCheck}), v text${time})`);
@@ -77,7 +78,7 @@ describe.each(['postgres', 'mariadb'])('while a table in %s is locked', (dialect
 describe.skipIf(lacks('postgres'))('while a table in PostgreSQL is locked', () => {
   test("with capture: 'timestamps', the other table is followed, and no row is lost", async () => {
     const { free, from, ids, locked, start, whileLocked } = await twoTables('postgres');
-    const sync = await start({ capture: 'timestamps' });
+    const sync = await start({ capture: 'timestamps', sweepMs: 3_600_000 });
     await sync.caughtUp();
     await sync.pause();
     await from.run(`insert into ${locked} (id) values (4); insert into ${free} (id) values (4)`);
@@ -94,13 +95,13 @@ describe.skipIf(lacks('postgres'))('while a table in PostgreSQL is locked', () =
     const sides = await twoTables('postgres', 'id <> 2');
     const { free, from, ids, locked, start, to, whileLocked } = sides;
     const sync = await start();
-    await sync.caughtUp();
+    await drained(sync);
     await to.run(`alter table ${locked} drop constraint ${locked}_id_check`);
     let caughtUp: Promise<void> | undefined;
     await whileLocked(async () => {
       for (const id of [4, 5]) {
         await from.run(`insert into ${free} (id) values (${id})`);
-        caughtUp = sync.caughtUp();
+        caughtUp = drained(sync);
         await expect.poll(() => ids(free), patiently).toContain(id);
       }
     });

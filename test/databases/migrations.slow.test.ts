@@ -26,7 +26,7 @@ describe.skipIf(server === undefined)('a table is copied again', () => {
   };
   const create = async (table: string) => {
     await pair.both(`create table ${table} (
-      id int primary key, price numeric, updated_at timestamptz default '2020-01-01')`);
+      id int primary key, price numeric, updated_at timestamptz not null default '2020-01-01')`);
     await pair.from.query(`insert into ${table} values (1, 250)`);
   };
 
@@ -43,7 +43,10 @@ describe.skipIf(server === undefined)('a table is copied again', () => {
     'when a column was given new values by alter table, with %s',
     async (capture) => {
       await create(`by_${capture}`);
-      const { later } = await follow(`by_${capture}`, { capture });
+      const { later } = await follow(`by_${capture}`, {
+        capture,
+        ...(capture === 'timestamps' && { sweepMs: 3_600_000 }),
+      });
       await pair.from.query(`alter table by_${capture} alter price type numeric using price * 2`);
       await later();
       expect(await pair.same(`select price from by_${capture}`)).toEqual(['(500)']);

@@ -1,5 +1,5 @@
 // MariaDB and MySQL with settings that restrict what a statement may write.
-import { fromMysql2, syncTables } from 'coxswain/databases';
+import { fromMysql2, sourceReaders, syncTables } from 'coxswain/databases';
 import mysql from 'mysql2/promise';
 import { expect, onTestFinished, test } from 'vitest';
 import {
@@ -35,8 +35,9 @@ async function start(kind: MysqlKind, flags: readonly string[]) {
 }
 
 test.skipIf(!programs.mysql)('with GTIDs, a MyISAM table is copied without triggers', async () => {
-  const { copy, options, shop } = await start('mysql', []);
-  const { lines, logger } = recordingLogger();
+  const { copy, options: usual, shop } = await start('mysql', []);
+  const options = { ...usual, copyEveryMs: 86_400_000 };
+  const { logger } = recordingLogger();
   const enforce = (value) => shop.query(`set global enforce_gtid_consistency = ${value}`);
   const triggers = async () => (await shop.query('show triggers'))[0].length;
   const copied = async () => (await copy.query('select id from t'))[0].map(({ id }) => id);
@@ -55,7 +56,6 @@ test.skipIf(!programs.mysql)('with GTIDs, a MyISAM table is copied without trigg
   expect([await triggers(), await copied()]).toEqual([0, [1, 2]]);
   const reason = expect.stringContaining('caughtUp excludes its later changes');
   expect(sync.status().blindSpots).toEqual([{ table: 't', reason }]);
-  expect(lines).toContainEqual(reason);
 
   await shop.query('insert into t values (3)');
   await expect(sync.cutOver({ quietMs: 0 })).rejects.toThrow('the target differs in 1');
@@ -95,35 +95,33 @@ test.skipIf(!programs.mariadb)(
 );
 
 test.skipIf(!programs.mysql)(
-  "a role that cannot see MySQL's metadata locks is warned before triggers change",
+  "a role that cannot see MySQL's metadata locks changes no trigger",
   async () => {
     const { address, options, shop } = await start('mysql', [
-      '--performance-schema=1',
       '--log-bin-trust-function-creators=1',
     ]);
     await shop.query(`create table t (id int primary key); create user stream;
-      grant select, trigger, create, drop, insert, update, delete on shop.* to stream`);
+      grant select, trigger, create, drop, insert, update, delete on shop.* to stream;
+      grant process on *.* to stream`);
     const pool = mysql.createPool({ ...address, user: 'stream', database: 'shop' });
     onTestFinished(() => pool.end());
-    const { lines, logger } = recordingLogger();
-    const warnings = () => lines.splice(0).filter((line) => line.includes('deadlock'));
-    const open = () => syncTables({ ...options, from: fromMysql2(pool), logger });
+    const from = fromMysql2(pool);
+    const open = () => syncTables({ ...options, from });
     const grant = 'grant select on performance_schema.metadata_locks to `stream`@`%`';
 
+    await expect(open()).rejects.toThrow(grant);
+    expect((await shop.query('show triggers'))[0]).toEqual([]);
+    await shop.query(grant);
     await (await open()).close();
-    expect(warnings()).toEqual([expect.stringContaining(grant)]);
-    const restarted = await open();
-    expect(warnings()).toEqual([]);
-    await restarted.uninstall();
-    expect(warnings()).toEqual([expect.stringContaining(grant)]);
 
+    await shop.query('revoke select on performance_schema.metadata_locks from stream');
+    await expect(open()).rejects.toThrow(grant);
+    await expect(sourceReaders(from, { remove: 'all' })).rejects.toThrow(grant);
     await shop.query(grant);
     await (await open()).uninstall();
-    expect(warnings()).toEqual([]);
 
     await shop.query(`update performance_schema.setup_instruments set enabled = 'NO'
       where name = 'wait/lock/metadata/sql/mdl'`);
-    await (await open()).close();
-    expect(warnings()).toEqual([expect.stringContaining('turn on performance_schema')]);
+    await expect(open()).rejects.toThrow('turn on performance_schema');
   },
 );

@@ -5,6 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { MysqlSource } from '../../src/databases/mysql/mysql-source.ts';
 import { readTableOptions } from '../../src/databases/shared/table-options.ts';
 import { silentLogger, systemClock } from '../../src/host/index.ts';
+import { drained } from '../support/databases/drained.ts';
 import { type FollowOptions, follow } from '../support/databases/followed.ts';
 import { type MariadbDatabase, mariadb, openMariadb } from '../support/databases/mariadb.ts';
 
@@ -151,7 +152,7 @@ describe.skipIf(mariadb === undefined)('a source in MariaDB or MySQL', () => {
     const listed = async () => (await sync.rejected()).map(({ key }) => key['id']);
     expect([rows('sums'), await listed()]).toEqual([['2,1', '3,1'], ['1']]);
     await run('update sums set n = 1 - n where id < 3');
-    await sync.caughtUp();
+    await drained(sync);
     expect([rows('sums')[0], await listed()]).toEqual(['1,1', ['2']]);
   });
 

@@ -2,6 +2,7 @@
 import { fromPg, type SqlDatabase, syncTables, type TableSync } from 'coxswain/databases';
 import pg from 'pg';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { drained } from '../support/databases/drained.ts';
 import { createMemoryTarget, type FollowOptions, follow } from '../support/databases/followed.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 
@@ -164,7 +165,7 @@ describe.skipIf(server === undefined)('a source in PostgreSQL', () => {
     const listed = async () => (await sync.rejected()).map(({ code, key }) => [key['id'], code]);
     expect([target.rows('shares'), await listed()]).toEqual([['1,1', '3,1'], [['2', '22012']]]);
     await run('update shares set n = 1 - n where id > 1');
-    await sync.caughtUp();
+    await drained(sync);
     expect(await listed()).toEqual([['3', '22012']]);
     expect(target.rows('shares')).toContain('2,1');
   });
@@ -205,11 +206,14 @@ describe.skipIf(server === undefined)('a source in PostgreSQL', () => {
   test('with timestamps, finds a second write that has the same time', async () => {
     await run(`create table paid (id int primary key, n int, updated_at timestamp(0));
       insert into paid values (1, 0, '2100-01-01')`);
-    const { rows, sync, warnings } = await start(['paid'], { capture: 'timestamps' });
+    const { rows, sync } = await start(['paid'], {
+      copyEveryMs: 86_400_000,
+      capture: 'timestamps',
+      sweepMs: 3_600_000,
+    });
     await run('update paid set n = 1');
     await sync.caughtUp();
     expect(rows('paid')).toEqual(['1,1,2100-01-01 00:00:00']);
-    expect(warnings).toEqual([expect.stringContaining('updated_at of table paid has no zone')]);
   });
 
   test('works without the functions of the write-ahead log on Amazon Aurora', async () => {

@@ -2,6 +2,7 @@
 import { fromPg } from 'coxswain/databases';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { drained } from '../support/databases/drained.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 
 describe.skipIf(server === undefined)('a row that the target refuses', () => {
@@ -20,9 +21,9 @@ describe.skipIf(server === undefined)('a row that the target refuses', () => {
       update people set age = 3000000000 where id = 618;
       update people set age = -1 where id = 619`);
     const sync = await pair.sync(['people']);
-    await sync.caughtUp();
+    await drained(sync);
     expect((await pair.to.query('select from people')).rowCount).toBe(997);
-    expect(sync.status()).toMatchObject({ state: 'running', errorCount: 0, rejected: 3 });
+    expect(sync.status()).toMatchObject({ state: 'incomplete', errorCount: 0, rejected: 3 });
     expect(await sync.rejected()).toMatchObject([
       { table: 'people', key: { id: '617' }, code: '22001' },
       { table: 'people', key: { id: '618' }, code: '22003' },
@@ -32,7 +33,7 @@ describe.skipIf(server === undefined)('a row that the target refuses', () => {
     // One is corrected in the source, one is deleted there, and one fits into the altered target.
     await pair.from.query("update people set name = 'short' where id = 617");
     await pair.from.query('delete from people where id = 618');
-    await sync.caughtUp();
+    await drained(sync);
     expect(sync.status().rejected).toBe(1);
     await pair.to.query('alter table people drop constraint people_age_check');
     expect(await sync.retry()).toBe(0);
@@ -44,9 +45,9 @@ describe.skipIf(server === undefined)('a row that the target refuses', () => {
     await pair.to.query(`create domain short as varchar(3); create domain code as short;
       create table codes (id int primary key, code code)`);
     const sync = await pair.sync(['codes']);
-    await sync.caughtUp();
+    await drained(sync);
     await pair.from.query("insert into codes values (1, 'abc'), (2, 'abcdef')");
-    await sync.caughtUp();
+    await drained(sync);
     expect((await pair.to.query('select code from codes')).rows).toEqual([{ code: 'abc' }]);
     expect(await sync.rejected()).toMatchObject([{ key: { id: '2' }, code: '22001' }]);
   });
@@ -61,7 +62,7 @@ describe.skipIf(server === undefined)('a row that the target refuses', () => {
     await Promise.all([pair.from.query(create), latin.query(create)]);
     await pair.from.query("insert into words values (1, 'été'), (2, '夏'), (3, 'summer')");
     const sync = await pair.sync(['words'], { to: fromPg(latin) });
-    await sync.caughtUp({ timeoutMs: 20_000 });
+    await drained(sync, { timeoutMs: 20_000 });
     const { rows } = await latin.query('select word, length(word) from words order by id');
     expect(await sync.rejected()).toMatchObject([{ key: { id: '2' }, code: '22P05' }]);
     await sync.close();
@@ -78,8 +79,8 @@ describe.skipIf(server === undefined)('a row that the target refuses', () => {
     await pair.from.query("insert into many select g, 'n' || g from generate_series(1, 500) g");
     const sync = await pair.sync(['many']);
     await pair.from.query("insert into many values (501, '7')");
-    await sync.caughtUp();
-    expect(sync.status()).toMatchObject({ state: 'running', errorCount: 0, rejected: 500 });
+    await drained(sync);
+    expect(sync.status()).toMatchObject({ state: 'incomplete', errorCount: 0, rejected: 500 });
     expect((await pair.to.query('select * from many')).rows).toEqual([{ id: 501, name: 7 }]);
     await pair.to.query('alter table many alter column name type text');
     expect(await sync.retry()).toBe(0);

@@ -75,10 +75,11 @@ test.skipIf(!has('postgres')).each([
   ['the existing stream', ['7']],
   ['a new stream', ['1', '2']],
 ])('with timestamps, %s from a dump of the schema leaves the rows %j', async (stream, kept) => {
-  const timed = 'create table t (id int primary key, updated_at timestamptz default now())';
+  const timed =
+    'create table t (id int primary key, updated_at timestamptz not null default now())';
   const from = await place('postgres', `${timed}; insert into t values (1), (2)`);
   const [to, otherTarget] = [await place('postgres', timed), await place('postgres', timed)];
-  const options = { name: 'shop', capture: 'timestamps', pollMs: 5 } as const;
+  const options = { name: 'shop', capture: 'timestamps', sweepMs: 3_600_000, pollMs: 5 } as const;
   await (await streams.start(from, to, ['t'], options)).close();
   // Such a stream installs nothing in its source, so a dump has only the table.
   const copy = await place('postgres', `${timed}; insert into t values (7)`);

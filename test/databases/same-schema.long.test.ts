@@ -1,5 +1,6 @@
 // Targets that have the triggers and foreign keys of their source.
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { drained } from '../support/databases/drained.ts';
 import {
   createStreams,
   has,
@@ -128,7 +129,7 @@ describe.each(KINDS.filter((kind) => has(kind)))('with the same schema in %s', (
     await from.run(
       'update seats set seat = case when id < 3 then 3 - id when id < 5 then id + 1 else 5 end',
     );
-    await sync.caughtUp();
+    await drained(sync);
     expect(await to.rows('select * from seats')).toEqual(['1|2', '2|1', '3|3', '4|4', '5|5']);
     expect(await rejectedKeys(sync)).toEqual(['3', '4']);
   });
@@ -264,7 +265,7 @@ describe.skipIf(!has('postgres'))('with the same schema in PostgreSQL', () => {
     const sync = await streams.start(from, to, ['kinds']);
     await to.run('insert into uses values (1), (2)');
     await from.run('truncate kinds; insert into kinds values (2)');
-    await sync.caughtUp();
+    await drained(sync);
     expect(await to.rows('select * from kinds')).toEqual(['1', '2']);
     expect(await rejectedKeys(sync)).toEqual(['1']);
   });

@@ -40,10 +40,10 @@ describe.skipIf(programs === undefined)('a source in PostgreSQL', () => {
 
   test('with timestamps, waits for a prepared transaction', async () => {
     await pool.query(
-      'create table timed (id int primary key, updated_at timestamptz default now())',
+      'create table timed (id int primary key, updated_at timestamptz not null default now())',
     );
     const options = { from: fromPg(pool), tables: [{ from: 'timed', columns: ['id'] }] };
-    const { rows, sync } = await follow({ ...options, capture: 'timestamps' });
+    const { rows, sync } = await follow({ ...options, capture: 'timestamps', sweepMs: 3_600_000 });
     await pool.query("begin; insert into timed values (1); prepare transaction 'late'");
     // By then, a reader that only looked at sessions would have moved past the row.
     const isOld = "select from pg_prepared_xacts where prepared < now() - interval '2 seconds'";

@@ -1,6 +1,7 @@
 // Tables of SQLite that have their copy in PostgreSQL, and the other way round.
 import { fromPg, fromSqlite, syncTables, type TableSync } from 'coxswain/databases';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { drained } from '../support/databases/drained.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 import {
   createFolder,
@@ -57,7 +58,7 @@ describe.skipIf(!isReady).each(sqliteDrivers)('with $name, syncTables', ({ open 
     const error = await follow('to PostgreSQL', 'sq_kinds').catch((reason: unknown) => reason);
     await pair.from.query(statementOf(error));
     const sync = await follow('to PostgreSQL', 'sq_kinds');
-    await sync.caughtUp();
+    await drained(sync);
     const text = "select id, n, d, r, t, encode(b, 'hex'), at, x, o from sq_kinds order by id desc";
     expect(await postgresRows(text)).toEqual([
       [
@@ -79,7 +80,7 @@ describe.skipIf(!isReady).each(sqliteDrivers)('with $name, syncTables', ({ open 
     file.exec(
       "insert or replace into sq_kinds (id, t) values (1, 'b'); delete from sq_kinds where n < 0",
     );
-    await sync.caughtUp();
+    await drained(sync);
     expect(await postgresRows('select id, n, t from sq_kinds order by id')).toEqual([
       ['1', null, 'b'],
       ['2', '2', null],
@@ -123,7 +124,7 @@ describe.skipIf(!isReady).each(sqliteDrivers)('with $name, syncTables', ({ open 
     const error = await follow('to SQLite', 'pg_kinds').catch((reason: unknown) => reason);
     file.exec(statementOf(error));
     const sync = await follow('to SQLite', 'pg_kinds');
-    await sync.caughtUp();
+    await drained(sync);
     expect(await sync.rejected()).toEqual([]);
     const columns = ['id', 'n', 'f', 'b', 'at', 'o', 'j', 't', 'l'];
     const texts = columns.map((column) => `quote(${column}) as ${column}`).join();
@@ -150,7 +151,7 @@ describe.skipIf(!isReady).each(sqliteDrivers)('with $name, syncTables', ({ open 
     );
     await pair.from.query('insert into pg_kinds values (2, 12.50), (3, 1e5), (4, 0.1)');
     const narrow = await follow('to SQLite', 'pg_kinds');
-    await narrow.caughtUp();
+    await drained(narrow);
     expect(all('select id, quote(n) as n from pg_kinds')).toEqual([
       [1, "'NaN'"],
       [2, '12.5'],
@@ -161,7 +162,7 @@ describe.skipIf(!isReady).each(sqliteDrivers)('with $name, syncTables', ({ open 
       { key: { id: '9223372036854775807' }, message: expect.stringContaining('too many digits') },
     ]);
     await pair.from.query('truncate pg_kinds; insert into pg_kinds values (5, 5)');
-    await narrow.caughtUp();
+    await drained(narrow);
     expect(all('select id from pg_kinds')).toEqual([[5]]);
     expect(narrow.status().rejected).toBe(0);
   });

@@ -1,6 +1,7 @@
 // The triggers of a source in SQLite stay out of the way of migrations.
 import { fromSqlite } from 'coxswain/databases';
 import { describe, expect, test } from 'vitest';
+import { drained } from '../support/databases/drained.ts';
 import { follow } from '../support/databases/followed.ts';
 import { hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
 
@@ -46,7 +47,7 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('a source in SQLite, with $name'
     const { rows, sync } = await follow({ from: fromSqlite(file), tables });
     expect([rows('docs'), await sync.rejected()]).toMatchObject([['2,1'], [{ key: { id: '1' } }]]);
     file.exec("update docs set body = '1'");
-    await sync.caughtUp();
+    await drained(sync);
     expect([rows('docs'), await sync.rejected()]).toEqual([['1,1', '2,1'], []]);
     await sync.close();
   });

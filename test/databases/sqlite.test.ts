@@ -2,6 +2,7 @@
 import { renameSync } from 'node:fs';
 import { fromSqlite, type SyncTablesOptions, syncTables, type TableSync } from 'coxswain/databases';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { drained } from '../support/databases/drained.ts';
 import {
   createFolder,
   hasSqlite,
@@ -177,14 +178,14 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('syncTables with $name', ({ open
       `insert into loose values (null, 'x'), (null, 'x'), ('a', null), ('a', 'b'), ('c', 'd')`,
     );
     const sync = await follow(['loose']);
-    await sync.caughtUp();
+    await drained(sync);
     expect(rows(to, 'loose', ['a'])).toEqual(["'a' text", "'c' text"]);
     expect(await sync.rejected()).toMatchObject([
       { key: { a: 'a', b: null }, code: 'SQLITE_CONSTRAINT_NOTNULL' },
       { key: { a: null, b: 'x' } },
     ]);
     from.exec("delete from loose where a is null; update loose set b = 'e' where b is null");
-    await sync.caughtUp();
+    await drained(sync);
     expect(same('loose', ['a', 'b'])).toHaveLength(3);
     expect(sync.status().rejected).toBe(0);
   });
@@ -196,7 +197,7 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('syncTables with $name', ({ open
     const sync = await follow(['mail']);
     from.exec(`insert into mail values (1, 'a', '7', 1), (2, 'b', '8', 2), (3, 'a', 'x', 3),
       (4, 'd', '007', 4), (5, 'e', 'y', 9007199254740993)`);
-    await sync.caughtUp();
+    await drained(sync);
     expect(rows(to, 'mail', ['id', 'email'])).toHaveLength(2);
     expect(await sync.rejected()).toMatchObject([
       { key: { id: '3' }, code: 'SQLITE_CONSTRAINT_UNIQUE' },
@@ -206,7 +207,7 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('syncTables with $name', ({ open
     // Two rows exchange their values, one is in order now, and one is as wrong as before.
     from.exec(`update mail set email = 'c' where id = 3; update mail set code = '08' where id = 4;
       update mail set email = case id when 1 then 'b' else 'a' end where id < 3`);
-    await sync.caughtUp();
+    await drained(sync);
     expect(rows(to, 'mail', ['id', 'email'])).toEqual([
       "1 integer, 'b' text",
       "2 integer, 'a' text",

@@ -140,7 +140,9 @@ describe.skipIf(lacks('sqlite', 'postgres'))('the end of a scan', () => {
 
 test.skipIf(lacks('postgres'))('caughtUp resolves between sweeps that exceed sweepMs', async () => {
   const { both, from, sync, table } = sides('postgres', 'postgres');
-  await both(`create table ${table} (id int primary key, updated_at timestamptz)`);
+  await both(
+    `create table ${table} (id int primary key, updated_at timestamptz not null default now())`,
+  );
   await from.run(`insert into ${table} values (1, '2020-01-01')`);
   let looks = 0;
   const clock = { ...systemClock, now: () => 1000 * Math.min(looks++, 1000) };
@@ -155,7 +157,9 @@ test.skipIf(lacks('postgres'))(
     const { from, table } = sides('postgres', 'postgres');
     const names = [`${table}_a`, `${table}_b`];
     for (const name of names) {
-      await from.run(`create table ${name} (id int primary key, updated_at timestamptz)`);
+      await from.run(
+        `create table ${name} (id int primary key, updated_at timestamptz not null default now())`,
+      );
     }
     const { signal } = new AbortController();
     const options = { tables: readTableOptions(names), overlapMs: 0, logger: silentLogger };

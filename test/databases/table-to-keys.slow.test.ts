@@ -3,6 +3,7 @@ import { CoxswainError } from 'coxswain';
 import { fromPg, KvSink, syncTables, tableMap } from 'coxswain/databases';
 import { changeSettings, KvClient, type KvProposer } from 'coxswain/kv';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { drained } from '../support/databases/drained.ts';
 import { withFaults } from '../support/databases/faulty.ts';
 import { type Keys, openKeys, readKeys, readRows } from '../support/databases/keys.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
@@ -243,9 +244,9 @@ describe.skipIf(server === undefined)('a table that fills keys', () => {
     const map = tableMap({ table: 'mixed', namespace: 'mixed', key: ['id'], columns });
     const to = new KvSink({ proposer: keys.proposer, tables: [map] });
     const sync = await pair.sync(['mixed'], { to });
-    await sync.caughtUp();
+    await drained(sync);
     expect(readKeys(keys.machine, map)).toEqual(['good {"data":1,"note":"x"}']);
-    expect(sync.status()).toMatchObject({ state: 'running', errorCount: 0, rejected: 3 });
+    expect(sync.status()).toMatchObject({ state: 'incomplete', errorCount: 0, rejected: 3 });
     const rejected = await sync.rejected();
     const messages = rejected.map(({ message }) => message.slice(0, 40)).sort();
     expect(messages).toEqual([
@@ -255,7 +256,7 @@ describe.skipIf(server === undefined)('a table that fills keys', () => {
     ]);
     await pair.from.query(`update mixed set data = '2' where id = 'round';
       update mixed set note = null where id = 'long'; delete from mixed where id like 'kk%'`);
-    await sync.caughtUp();
+    await drained(sync);
     expect(sync.status().rejected).toBe(0);
     expect(await sync.rejected()).toEqual([]);
     expect(readKeys(keys.machine, map)).toHaveLength(3);

@@ -23,14 +23,16 @@ describe.skipIf(server === undefined)('syncTables with timestamps', () => {
   afterAll(() => pair.close());
 
   const create = async (table: string, type = 'timestamptz') => {
-    await pair.both(`create table ${table} (id int primary key, v int, updated_at ${type})`);
+    await pair.both(
+      `create table ${table} (id int primary key, v int, updated_at ${type} not null)`,
+    );
     await pair.from.query(`create trigger touch before insert or update on ${table}
       for each row execute function touch()`);
   };
 
   test('misses no transaction that was open for long, however many rows came later', async () => {
     await create('times');
-    const sync = await pair.sync(['times'], { capture: 'timestamps' });
+    const sync = await pair.sync(['times'], { capture: 'timestamps', sweepMs: 3_600_000 });
     await sync.caughtUp();
     const slow = await pair.from.connect();
     await slow.query('begin; insert into times values (1, 0)');
@@ -103,7 +105,11 @@ describe.skipIf(server === undefined)('syncTables with timestamps', () => {
 
   test('ends equal while many write, some of them slowly', async () => {
     await create('crowded');
-    const sync = await pair.sync(['crowded'], { capture: 'timestamps', pollMs: 1 });
+    const sync = await pair.sync(['crowded'], {
+      capture: 'timestamps',
+      sweepMs: 3_600_000,
+      pollMs: 1,
+    });
     // A transaction is open for longer than the second that the bound allows for, now and then.
     const pauses = () => (random() < howMany(0, 0.03) ? 1.5 : 0.01);
     const write = async () => {
@@ -127,7 +133,12 @@ describe.skipIf(server === undefined)('syncTables with timestamps', () => {
     const { database } = pair.from.options;
     await pair.from.query(`alter database ${database} set timezone = 'America/New_York'`);
     const pool = new pg.Pool({ ...server, database });
-    const sync = await pair.sync(['local'], { from: fromPg(pool), capture: 'timestamps' });
+    const sync = await pair.sync(['local'], {
+      from: fromPg(pool),
+      copyEveryMs: 86_400_000,
+      capture: 'timestamps',
+      sweepMs: 3_600_000,
+    });
     await pool.query('insert into local values (1, 1)');
     await sync.caughtUp();
     await pool.query('update local set v = 2');
@@ -145,7 +156,7 @@ describe.skipIf(server === undefined)('syncTables with timestamps', () => {
     const clock = { ...systemClock, now: () => systemClock.now() + lateMs };
     const columns = ['v', 'updated_at'];
     const table = { from: 'marked', columns, deletedColumn: 'deleted_at' };
-    const sync = await pair.sync([table], { capture: 'timestamps', clock });
+    const sync = await pair.sync([table], { capture: 'timestamps', sweepMs: 3_600_000, clock });
     await sync.caughtUp();
     const left = async () =>
       (await pair.to.query('select id from marked')).rows.map(({ id }) => id);
@@ -169,10 +180,16 @@ describe.skipIf(server === undefined)('syncTables with timestamps', () => {
     const warn = (_: object, message: string) => warnings.push(message);
     const logger = { debug: warn, info: warn, warn, error: warn };
     const from = fromPg(pool);
-    const sync = await pair.sync(['readable'], { from, capture: 'timestamps', logger });
+    const sync = await pair.sync(['readable'], {
+      from,
+      capture: 'timestamps',
+      sweepMs: 3_600_000,
+      overlapMs: 60_000,
+      logger,
+    });
     await sync.caughtUp();
     await pair.same('select * from readable');
-    expect(warnings).toEqual([expect.stringContaining('grant pg_read_all_stats')]);
+    expect(warnings).toEqual([]);
     await sync.close();
     await pool.end();
     await pair.from.query(`drop owned by ${role}; drop role ${role}`);
@@ -183,7 +200,10 @@ describe.skipIf(server === undefined)('syncTables with timestamps', () => {
   test('refuses a column that is missing, or no time', async () => {
     await pair.both('create table timeless (id int primary key)');
     const sync = (updatedColumn?: string) =>
-      pair.sync([{ from: 'timeless', updatedColumn }], { capture: 'timestamps' });
+      pair.sync([{ from: 'timeless', updatedColumn }], {
+        capture: 'timestamps',
+        sweepMs: 3_600_000,
+      });
     await expect(sync()).rejects.toThrow('column updated_at of table timeless does not exist');
     await expect(sync('id')).rejects.toThrow('is of type integer, not a timestamp');
   });

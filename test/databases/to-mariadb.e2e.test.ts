@@ -2,6 +2,7 @@
 import { fromMysql2, fromPg, type SyncTablesOptions, syncTables } from 'coxswain/databases';
 import type mysql from 'mysql2/promise';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { drained } from '../support/databases/drained.ts';
 import { type MariadbDatabase, mariadb, openMariadb } from '../support/databases/mariadb.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 
@@ -59,9 +60,9 @@ describe.skipIf(server === undefined || mariadb === undefined)('syncTables to Ma
     await copy.query('create table mail (id int primary key, email varchar(20) unique)');
     const sync = await follow(['mail']);
     await pair.from.query("insert into mail values (1, 'a'), (2, 'b')");
-    await sync.caughtUp();
+    await drained(sync);
     await pair.from.query("insert into mail values (3, 'a'), (4, 'd')");
-    await sync.caughtUp();
+    await drained(sync);
     expect(await rows('select * from mail order by id')).toEqual([
       [1, 'a'],
       [2, 'b'],
@@ -73,7 +74,7 @@ describe.skipIf(server === undefined || mariadb === undefined)('syncTables to Ma
     // Two rows exchange their values, and the refused one fits now.
     await pair.from.query(`update mail set email = 'c' where id = 3;
       update mail set email = case id when 1 then 'b' else 'a' end where id < 3`);
-    await sync.caughtUp();
+    await drained(sync);
     expect(await rows('select * from mail order by id')).toEqual([
       [1, 'b'],
       [2, 'a'],

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { fromMysql2, fromPg, syncTables, syncTwoWay, type TwoWaySync } from 'coxswain/databases';
 import pg from 'pg';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { drained } from '../support/databases/drained.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 
 const patiently = { timeout: 30_000, interval: 5 };
@@ -46,7 +47,7 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     await Promise.all([sync.toPrimary.pause(), sync.toSecondary.pause()]);
     for (const [pool, text] of writes) await run(pool, text);
     for (const stream of [sync.toPrimary, sync.toSecondary]) stream.resume();
-    await sync.caughtUp();
+    await drained(sync);
   };
 
   test('begin with the rows of both databases, and prefer those of the primary', async () => {
@@ -302,15 +303,12 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     expect(await pair.same(`select v from ${table} order by v`)).toEqual(['(p)', '(s)']);
   });
 
-  test('only warn of a sequence that could cycle, if they have run before', async () => {
+  test('refuse a sequence that could cycle, also if they have run before', async () => {
     await create('id serial primary key');
     await separate(await start().catch((error) => error));
     await (await start()).close();
     await run(primary, 'alter sequence @_id_seq cycle');
-    const warnings: string[] = [];
-    const warn = (_: object, message: string) => warnings.push(message);
-    await start({ logger: { debug() {}, info() {}, warn, error: warn } });
-    expect(warnings).toEqual([expect.stringContaining('no cycle')]);
+    await expect(start()).rejects.toThrow('no cycle');
   });
 
   test.each([

@@ -43,10 +43,9 @@ test.skipIf(!hasPostgres)('a shop keeps other databases equal, and leaves no fil
     ['fields are merged', '{"city":"London","name":"Ada L.","phone":"555-0100"}'],
   ]);
   expect(monitoring).toMatch(/was refused: .*"is_cheap"\n/);
-  expect(monitoring?.match(/running +\S+ +\d+ +\d+ /g)?.map((row) => row.trim().at(-1))).toEqual([
-    '1',
-    '0',
-  ]);
+  expect(
+    monitoring?.match(/(running|incomplete) +\S+ +\d+ +\d+ /g)?.map((row) => row.trim().at(-1)),
+  ).toEqual(['1', '0']);
   const [twoWay, search] = steps.slice(8);
   expect(twoWay).toMatch(/newerWins +tea 5\n +primaryWins +tea 4$/);
   expect(search?.match(/finds: .*/g)).toEqual([

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import * as current from 'coxswain/databases';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { drained } from '../support/databases/drained.ts';
 import { mariadb, openMariadb } from '../support/databases/mariadb.ts';
 import { openPair, server } from '../support/databases/pair.ts';
 import { hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
@@ -53,7 +54,7 @@ describe.each(Object.keys(OPENERS))('a stream of 0.8.0 from %s', (source) => {
         const ends = { from: from.connect(library), to: to.connect(library) };
         const sync = await library.syncTables({ ...ends, tables: ['orders'] });
         onTestFinished(() => sync.close());
-        await sync.caughtUp();
+        await drained(sync);
         return sync;
       };
 

@@ -5,6 +5,7 @@ import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import { reasonOf } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
+import { ProgressLog } from '../shared/progress-log.ts';
 import { type ReaderRegistry, readerOf, type SourceReaderInfo } from '../shared/reader-registry.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
 import { withConnection } from '../shared/transaction.ts';
@@ -12,7 +13,7 @@ import { errorNumberOf } from './from-mysql2.ts';
 import { isSameTable, type MysqlTableName, qualifiedName } from './mysql-foreign-keys.ts';
 import { avoidGapLocks, readAccount } from './mysql-server.ts';
 import type { MysqlTable } from './mysql-source-table.ts';
-import { explainHiddenLocks, LOCK_WAIT_TIMEOUT, runExclusively } from './mysql-table-lock.ts';
+import { LOCK_WAIT_TIMEOUT, objectToHiddenLocks, runExclusively } from './mysql-table-lock.ts';
 import { MYSQL_TABLES, type MysqlTrigger, triggerPrefix } from './mysql-triggers.ts';
 import { writeSource } from './write-source.ts';
 
@@ -193,20 +194,23 @@ export class MysqlInstaller implements ReaderRegistry {
     });
     const names = new Set(planned.map(({ name }) => name));
     const outdated = installed.filter(({ name }) => !names.has(name));
-    if (missing.length + outdated.length > 0) await this.#warnOfHiddenLocks(signal);
+    const progress = new ProgressLog(this.#options);
+    let created = 0;
+    const create = async (trigger: MysqlTrigger, maxTries: number) => {
+      await this.#create(trigger, present.get(trigger.name), maxTries, signal);
+      progress.report(`${database.label}: installing`, ++created, missing.length, 'triggers');
+    };
     const isUpgrade = ({ captured }: MysqlTrigger) => captured.every((one) => intact.includes(one));
     for (const trigger of missing.filter((each) => !isUpgrade(each))) {
       try {
-        await this.#create(trigger, present.get(trigger.name), MAX_TRIES, signal);
+        await create(trigger, MAX_TRIES);
       } catch (error) {
         if (!(error instanceof CoxswainError) || error.code !== 'ERR_SCHEMA') throw error;
         return { trigger, error };
       }
     }
     try {
-      for (const trigger of missing.filter(isUpgrade)) {
-        await this.#create(trigger, present.get(trigger.name), 1, signal);
-      }
+      for (const trigger of missing.filter(isUpgrade)) await create(trigger, 1);
       for (const trigger of outdated) {
         await writeSource(database, signal, (each) => dropTrigger(each, trigger));
       }
@@ -217,16 +221,6 @@ export class MysqlInstaller implements ReaderRegistry {
       logger.warn({}, `${database.label}: ${fact}; ${risk}: ${reasonOf(error)}`);
     }
     return undefined;
-  }
-
-  async #warnOfHiddenLocks(signal: AbortSignal): Promise<void> {
-    const { database, logger } = this.#options;
-    const remedy = await withConnection(database, signal, explainHiddenLocks);
-    if (remedy === undefined) return;
-    const fact = 'triggers are about to change, and this role cannot see which tables are in use';
-    const risk = 'MySQL may abort open transactions of the application with a deadlock';
-    const advice = `retry them, and to lower the risk next time: ${remedy}`;
-    logger.warn({}, `${database.label}: ${fact}, so ${risk}; ${advice}`);
   }
 
   /** Drops the triggers that make every write to their table fail. It waits for a busy table. */
@@ -299,9 +293,11 @@ export class MysqlInstaller implements ReaderRegistry {
     return withConnection(this.#options.database, signal, listReaders);
   }
 
-  async removeReaders(ids: readonly string[], signal: AbortSignal): Promise<void> {
-    if (ids.length > 0) await this.#warnOfHiddenLocks(signal);
+  removeReaders(ids: readonly string[], signal: AbortSignal): Promise<void> {
+    const { label } = this.#options.database;
     return this.whenFree(MAX_TRIES, signal, async (connection, mayQueue) => {
+      const [objection] = ids.length > 0 ? await objectToHiddenLocks(connection, label) : [];
+      if (objection !== undefined) throw new CoxswainError('ERR_SCHEMA', objection);
       for (const id of ids) await dropTriggers(connection, id, mayQueue);
       if (!(await hasTable(connection, 'coxswain_reader'))) return;
       await createTables(connection);

@@ -86,16 +86,27 @@ export async function isReplica(
   return Number(row?.[1]) > 0;
 }
 
+function storageView({ isMariadb }: MysqlServer): string {
+  return `information_schema.${isMariadb ? 'innodb_sys_tables' : 'innodb_tables'}`;
+}
+
+/** Whether this account has the privilege `process`, which `readStorageIds` needs. */
+export async function seesStorage(connection: SqlConnection): Promise<boolean> {
+  const view = storageView(await readServer(connection));
+  return (await queryIfAllowed(connection, `select 1 from ${view} limit 1`)) !== undefined;
+}
+
 /**
  * InnoDB's numbers for each table and its partitions. `truncate`, and dropping or exchanging a
  * partition, take a number away. There are none without the right `process`.
  */
 export async function readStorageIds(
   connection: SqlConnection,
-  { isMariadb, schema }: MysqlServer,
+  server: MysqlServer,
   tables: readonly MysqlTableName[],
 ): Promise<readonly (readonly string[])[]> {
-  const view = `information_schema.${isMariadb ? 'innodb_sys_tables' : 'innodb_tables'}`;
+  const { schema } = server;
+  const view = storageView(server);
   const folder = schema.replace(/\W/g, '%');
   const text = `select name, cast(table_id as char) from ${view} where name like '${folder}/%'`;
   const rows = (await queryIfAllowed(connection, text)) ?? [];

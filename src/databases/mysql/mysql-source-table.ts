@@ -136,7 +136,7 @@ async function checkEngine(
   const effect = takesTriggers
     ? 'the rows that a failed statement or a rollback leaves are missed'
     : 'with enforce_gtid_consistency it can have no triggers. The table is only copied, and ' +
-      'caughtUp excludes its later changes. To replicate those';
+      'caughtUp excludes its later changes';
   return { blindSpot: `${fact}, so ${effect}: ${remedy}`, takesTriggers };
 }
 

@@ -7,6 +7,7 @@
 
 import { randomBytes } from 'node:crypto';
 import type {
+  BlindSpot,
   Change,
   ChangedRows,
   ChangeSource,
@@ -44,9 +45,9 @@ import {
   readState,
 } from './mysql-layouts.ts';
 import { lookUpMysql, readLastMysqlKey, readMysqlPage, readRecorded } from './mysql-row-reader.ts';
-import { avoidGapLocks, isReplica, readServer } from './mysql-server.ts';
+import { avoidGapLocks, isReplica, readAccount, readServer, seesStorage } from './mysql-server.ts';
 import { type MysqlTable, readMysqlTable } from './mysql-source-table.ts';
-import { LOCK_WAIT_TIMEOUT } from './mysql-table-lock.ts';
+import { LOCK_WAIT_TIMEOUT, objectToHiddenLocks } from './mysql-table-lock.ts';
 import { GAP, MYSQL_TABLES, type MysqlTrigger, planTriggers } from './mysql-triggers.ts';
 import { OtherReaders } from './other-readers.ts';
 import { isSchemaOnly } from './schema-only.ts';
@@ -89,7 +90,6 @@ export class MysqlSource implements ChangeSource {
   #uncaptured: readonly SuspendedTable[] = [];
   /** The result of `readDefinitions` before the tables were last found unchanged. */
   #definitions: string | undefined;
-  #isReplica = false;
   #cursor: MysqlCursor | undefined;
   /** The records of the last batch, and its number. The sink has their rows at the next call. */
   #delivered: { readonly ids: readonly string[]; readonly done: number } | undefined;
@@ -108,21 +108,37 @@ export class MysqlSource implements ChangeSource {
   describe(signal: AbortSignal, options: DescribeOptions = {}): Promise<SourceDescription> {
     const { database } = this.#options;
     return withConnection(database, signal, async (connection) => {
-      const objections = await this.#checkServer(connection);
+      const objections = [
+        ...(await this.#checkServer(connection)),
+        ...(await objectToHiddenLocks(connection, database.label)),
+      ];
       this.#uncaptured = [];
       const { suspended, tables } = await this.#readTables(connection, options);
-      this.#isReplica = objections.length > 0;
       this.#tables = tables;
       this.#definitions = undefined;
       const shapes = tables.map(({ shape }) => shape);
-      const blindSpots = tables.flatMap(({ blindSpot: reason, shape }) =>
-        reason === undefined ? [] : [{ table: shape.name, reason }],
-      );
+      const blindSpots = await this.#findBlindSpots(connection);
       return { database: database.label, tables: shapes, suspended, objections, blindSpots };
     });
   }
 
-  /** A replica that takes writes may have this database for itself, so it is only an objection. */
+  async #findBlindSpots(connection: SqlConnection): Promise<readonly BlindSpot[]> {
+    const spots = this.#tables.flatMap(({ blindSpot: reason, shape }) =>
+      reason === undefined ? [] : [{ table: shape.name, reason }],
+    );
+    if (await seesStorage(connection)) return spots;
+    const fact = 'this account cannot see a truncate, whose rows stay in the target until a sweep';
+    const grant = `grant process on *.* to ${await readAccount(connection)}`;
+    const spot = { reason: `${this.#options.database.label}: ${fact}: ${grant}` };
+    return [
+      ...spots,
+      ...this.#tables.map(
+        ({ shape }): BlindSpot => ({ table: shape.name, ...spot, acceptedBy: 'sweepMs' }),
+      ),
+    ];
+  }
+
+  /** Returns the objection to a replica that takes writes. */
   async #checkServer(connection: SqlConnection): Promise<readonly string[]> {
     const server = await readServer(connection);
     const { label } = this.#options.database;
@@ -420,8 +436,7 @@ export class MysqlSource implements ChangeSource {
       await this.#deleteDelivered(connection);
       await this.#checkLayout(connection);
       const [objection] = await this.#checkServer(connection);
-      if (objection !== undefined && !this.#isReplica) this.#options.logger.warn({}, objection);
-      this.#isReplica = objection !== undefined;
+      if (objection !== undefined) throw new CoxswainError('ERR_SCHEMA', objection);
       await writeOwnTables(database, markSeen(connection, mysqlReader));
     });
     await this.#others.tidy(mysqlReader, signal);

@@ -57,13 +57,13 @@ async function runWithoutWaiting(connection: SqlConnection, statement: string): 
   return isDone;
 }
 
-/** MySQL waits for at least a second, so the locks are looked up first, if the role may do that. */
+/** MySQL waits for at least a second, so the locks are looked up first. */
 async function runIfUnused(
   connection: SqlConnection,
   table: MysqlTableName,
   statement: string,
 ): Promise<boolean> {
-  if (await isInUse(connection, table)) return false;
+  if ((await isInUse(connection, table)) !== false) return false;
   await connection.query(statement);
   return true;
 }
@@ -80,13 +80,20 @@ async function isInUse(
   return rows && rows.length > 0;
 }
 
-/** Returns the remedy if `runExclusively` cannot tell whether a table is in use. */
-export async function explainHiddenLocks(connection: SqlConnection): Promise<string | undefined> {
-  if ((await readServer(connection)).isMariadb) return undefined;
+/** Returns an objection if `runExclusively` cannot tell whether a table is in use. */
+export async function objectToHiddenLocks(
+  connection: SqlConnection,
+  database: string,
+): Promise<readonly string[]> {
+  if ((await readServer(connection)).isMariadb) return [];
   // The query locks the table that it reads, so it finds that lock unless none are recorded.
   const own = await isInUse(connection, { schema: 'performance_schema', name: 'metadata_locks' });
-  if (own === true) return undefined;
-  return own === undefined
-    ? `grant select on performance_schema.metadata_locks to ${await readAccount(connection)}`
-    : 'turn on performance_schema, and its instrument wait/lock/metadata/sql/mdl';
+  if (own === true) return [];
+  const fact = 'this account cannot see which tables are in use';
+  const risk = "so a change of triggers would abort the application's open transactions";
+  const remedy =
+    own === undefined
+      ? `grant select on performance_schema.metadata_locks to ${await readAccount(connection)}`
+      : 'turn on performance_schema, and its instrument wait/lock/metadata/sql/mdl';
+  return [`${database}: ${fact}, ${risk}: ${remedy}`];
 }

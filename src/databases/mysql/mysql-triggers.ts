@@ -70,6 +70,8 @@ export function planTriggers(
 const UNDONE = "sqlstate '40001', 1020, 1205, 1206";
 /** The table of change records is gone, or out of reach. */
 const UNINSTALLED = '1049, 1054, 1142, 1143, 1146';
+/** The application's statement uses that table too, or the account may only read it. */
+const CANNOT_LOCK = '1142, 1143, 1442';
 
 /** Writes the triggers on one table. */
 class TriggerWriter {
@@ -122,6 +124,10 @@ class TriggerWriter {
    * The read takes locks, as the cascade does, or it would miss children that were committed after
    * the application's snapshot. `insert … select` would lock the counter of the change records
    * while it waits for a row, and so cause deadlocks: hence the loop.
+   *
+   * InnoDB locks a child for writing before it turns to that child's descendants. A shared read
+   * locks only an entry of the foreign key's index, and would pass a child that another transaction
+   * has changed. So children with descendants are locked for writing first.
    */
   #follow({ keys, next, skipped, tables }: CascadePath, row: string): string {
     const refers = ({ columns, parentColumns }: CascadingKey, at: number) => {
@@ -136,13 +142,19 @@ class TriggerWriter {
     const records = tables.map(({ shape }) => this.#record(shape.name, 'child_key'));
     const below = next.map((path) => this.#follow(path, row));
     if (skipped.length > 0) below.push(this.#recordGap(skipped));
+    const where = list(keys, refers, ' and ');
+    const lock = `begin
+        declare locked bigint;
+        declare continue handler for ${CANNOT_LOCK} begin end;
+        select count(*) into locked from ${from} where ${where} for update;
+      end; `;
     return `begin
       declare child_key longtext character set utf8mb4;
       declare is_done boolean default false;
       declare children cursor for select convert(${key} using utf8mb4) from ${from}
-        where ${list(keys, refers, ' and ')} ${table ? '' : 'limit 1'} lock in share mode;
+        where ${where} ${table ? '' : 'limit 1'} lock in share mode;
       declare continue handler for not found set is_done = true;
-      open children;
+      ${next.length > 0 && row === 'old' ? lock : ''}open children;
       fetch children into child_key;
       while not is_done do ${records.join(' ')} fetch children into child_key; end while;
       close children;

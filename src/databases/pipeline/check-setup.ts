@@ -1,10 +1,10 @@
 // Checks both databases before `syncTables` resolves, and finds the name of the stream. A new
 // stream is refused if one table is broken. A stream that has a cursor continues without that
 // table.
-import type { ChangeSink, ChangeSource, Logger, TableShape } from '../../contracts/index.ts';
+import type { ChangeSink, ChangeSource, TableShape } from '../../contracts/index.ts';
 import { type ConversionRules, checkConverters } from '../shared/converters.ts';
 import { constantsSuffix, type TableMapping } from '../shared/table-options.ts';
-import { Objections } from './objections.ts';
+import { type AcceptingOptions, raiseObjections } from './objections.ts';
 import { isAboutSchema, type PreparedTables, prepareTables } from './prepare-tables.ts';
 
 export interface Setup {
@@ -18,7 +18,7 @@ export interface Setup {
   readonly converters: ConversionRules;
   /** Whether copies delete rows. If not, nothing makes up for the deletes of a suspended table. */
   readonly isSwept: boolean;
-  readonly logger: Logger;
+  readonly accepting: AcceptingOptions;
 }
 
 export interface CheckedSetup {
@@ -26,18 +26,16 @@ export interface CheckedSetup {
   readonly prepared: PreparedTables;
   /** False if the sink has no `hasCursor`. */
   readonly hasCursor: boolean;
-  readonly objections: Objections;
 }
 
 export async function checkSetup(setup: Setup, signal: AbortSignal): Promise<CheckedSetup> {
-  const { logger, sink } = setup;
+  const { accepting, sink } = setup;
   const { prepared, stream } = await prepareAll(setup, signal).catch((error: unknown) =>
     prepareExisting(setup, error, signal),
   );
-  const objections = new Objections(logger, stream);
   const hasCursor = await sink.hasCursor?.(stream, signal);
-  if (hasCursor !== undefined) objections.raise(prepared.description, sink, hasCursor);
-  return { stream, prepared, hasCursor: hasCursor ?? false, objections };
+  if (hasCursor !== undefined) raiseObjections(prepared.description, sink, accepting);
+  return { stream, prepared, hasCursor: hasCursor ?? false };
 }
 
 type PreparedStream = Pick<CheckedSetup, 'stream' | 'prepared'>;

@@ -11,7 +11,7 @@ import {
   writeProgress,
 } from '../shared/copy-progress.ts';
 import { sourceErrorKind } from '../shared/source-errors.ts';
-import type { Objections } from './objections.ts';
+import { type AcceptingOptions, raiseObjections } from './objections.ts';
 import { type PreparedTables, prepareTables } from './prepare-tables.ts';
 import { type SessionParts, StreamSession } from './stream-session.ts';
 
@@ -19,7 +19,7 @@ export interface OpenParts extends SessionParts {
   /** Whether tables are copied again when changes have been lost. */
   readonly isResynced: boolean;
   readonly converters: ConversionRules;
-  readonly objections: Objections;
+  readonly accepting: AcceptingOptions;
   /** Tells the open source which other streams this one has replaced, where that matters. */
   readonly replaceStreams: ((signal: AbortSignal) => Promise<void>) | undefined;
 }
@@ -39,7 +39,7 @@ export async function openStream(
   { deferred, fencingToken, maySuspend, prepared }: OpenRequest,
   signal: AbortSignal,
 ): Promise<StreamSession> {
-  const { firstPhase, objections, sink, source, status, stream } = parts;
+  const { accepting, firstPhase, sink, source, status, stream } = parts;
   status.enter('starting');
   // Without a sweep, nothing would make up for the deletes that a suspended table has skipped.
   const isPartial = maySuspend && firstPhase === 'sweep';
@@ -47,9 +47,9 @@ export async function openStream(
   const { description, order } = tables;
   status.describe(description);
   const hasCursor = prepared === undefined ? await sink.hasCursor?.(stream, signal) : undefined;
-  if (hasCursor !== undefined) objections.raise(description, sink, hasCursor);
+  if (hasCursor !== undefined) raiseObjections(description, sink, accepting);
   const position = await sink.open(stream, fencingToken, signal);
-  objections.raise(description, sink, position.cursor !== undefined);
+  raiseObjections(description, sink, accepting);
   const opened = await openSource(parts, position.cursor, { isPartial }, signal);
   const { cursor, incomplete } = opened;
   const suspended = [...tables.suspended, ...(opened.uncaptured ?? [])];

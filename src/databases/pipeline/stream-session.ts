@@ -349,6 +349,11 @@ export class StreamSession {
     }
   }
 
+  /** The target may have been corrected, so the next awaited step tries the rejected rows again. */
+  expectRepairs(): void {
+    this.#retries.recordChanges();
+  }
+
   /** Writes the rejected rows again. One that succeeds may be what another one waits for. */
   async retry(signal: AbortSignal): Promise<void> {
     const { clock, sink, stream } = this.#parts;

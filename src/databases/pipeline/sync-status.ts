@@ -1,5 +1,6 @@
 // The state, the counters and the lag that `TableSync.status` reports.
 import type { Clock, SourceDescription, SuspendedTable } from '../../contracts/index.ts';
+import { pointToRejected } from './incomplete-target.ts';
 
 /** The state of a stream. `TableSyncStatus.state` explains each one. */
 export type TableSyncState =
@@ -7,6 +8,7 @@ export type TableSyncState =
   | 'starting'
   | 'copying'
   | 'running'
+  | 'incomplete'
   | 'paused'
   | 'retrying'
   | 'stopped';
@@ -25,6 +27,7 @@ export interface TableSyncStatus {
    * - `starting`: it is connecting to both databases.
    * - `copying`: whole tables are being copied. Changes are applied as well.
    * - `running`: changes are applied as they arrive.
+   * - `incomplete`: as `running`, but rows are rejected. `rejected()` lists them.
    * - `paused`: `pause` was called. The source continues to capture changes.
    * - `retrying`: the last attempt has failed, or a table is suspended. `reason` says why, and the
    * stream resumes automatically.
@@ -36,7 +39,7 @@ export interface TableSyncStatus {
   readonly suspended: readonly SuspendedTable[];
   /** With `tables: 'all'`, the tables that could not be taken at the start. */
   readonly skipped: readonly SuspendedTable[];
-  /** Tables without transactions, in which `caughtUp` can miss rows. Absent if there are none. */
+  /** The accepted blind spots, in which `caughtUp` can miss rows. Absent if there are none. */
   readonly blindSpots?: SourceDescription['blindSpots'];
   /** When this process was last caught up. */
   readonly lastSyncTime: Date | undefined;
@@ -157,21 +160,29 @@ export class StatusKeeper {
     this.#recentErrors = [...this.#recentErrors, error].slice(-MAX_ERRORS);
   }
 
+  #shownState(rejected: number): Pick<TableSyncStatus, 'state' | 'reason'> {
+    if (this.#suspended.length > 0 && ACTIVE.includes(this.#state)) {
+      return { state: 'retrying', reason: this.#suspended.map(({ reason }) => reason).join('; ') };
+    }
+    if (rejected > 0 && this.#state === 'running') {
+      return { state: 'incomplete', reason: pointToRejected(rejected) };
+    }
+    return { state: this.#state, reason: this.#reason };
+  }
+
   read(): TableSyncStatus {
     const since = this.#suspendedSince ?? this.#behindSince;
-    const suspended = this.#suspended;
-    const isSuspended = suspended.length > 0 && ACTIVE.includes(this.#state);
+    const rejected = this.#rejected + this.#refused;
     return {
-      state: isSuspended ? 'retrying' : this.#state,
-      reason: isSuspended ? suspended.map(({ reason }) => reason).join('; ') : this.#reason,
-      suspended,
+      ...this.#shownState(rejected),
+      suspended: this.#suspended,
       skipped: this.#skipped,
       ...(this.#blindSpots && { blindSpots: this.#blindSpots }),
       lastSyncTime: this.#lastSyncTime,
       recordsSynced: this.#recordsSynced,
       errorCount: this.#errorCount,
       recentErrors: this.#recentErrors,
-      rejected: this.#rejected + this.#refused,
+      rejected,
       retainedBytes: this.#retainedBytes,
       lagMs: since === undefined ? 0 : Math.max(0, Math.round(this.#clock.now() - since)),
     };

@@ -23,6 +23,7 @@ import {
   type VerifyReport,
 } from '../verify/verify.ts';
 import type { CheckedSetup } from './check-setup.ts';
+import { describeRejected, refuseOmittedTables, refuseRejectedRows } from './incomplete-target.ts';
 import { type OpenParts, openStream } from './open-stream.ts';
 import { isAboutSchema, type PreparedTables, suspensionError } from './prepare-tables.ts';
 import type { ChangeObserver, StreamSession } from './stream-session.ts';
@@ -90,6 +91,8 @@ export class TableSync implements AsyncDisposable {
   #hasFailed = false;
   /** How many attempts in a row have failed. */
   #failures = 0;
+  /** How many rows were rejected at the last warning. The next one comes at twice as many. */
+  #warnedRejected = 0;
   #isPaused = false;
   /** Ends a pause, and the wait after an error. */
   readonly #resumed: Wakeup;
@@ -187,7 +190,9 @@ export class TableSync implements AsyncDisposable {
       fencingToken = session.fencingToken;
       const isComplete = await this.#requests.serve(session, watchdog.signal);
       if (isComplete) this.#completed();
-      return isComplete || session.isWaiting;
+      const isIdle = isComplete || session.isWaiting;
+      if (isIdle) await this.#reportRejected(watchdog.signal);
+      return isIdle;
     };
     while (!signal.aborted && this.#stopped === undefined) {
       if (this.#isPaused) {
@@ -228,6 +233,20 @@ export class TableSync implements AsyncDisposable {
     if (this.#hasFailed) logger.info({ stream, recovered: true }, 'replication has caught up');
     this.#hasFailed = false;
     this.#reopening.count = 0;
+  }
+
+  /** During a copy, a row is often rejected only until its parent arrives. */
+  async #reportRejected(signal: AbortSignal): Promise<void> {
+    const { logger, stream } = this.#parts;
+    const { rejected, state } = this.#status.read();
+    if (rejected === 0) {
+      if (this.#warnedRejected > 0) logger.info({ stream, recovered: true }, 'no row is rejected');
+      this.#warnedRejected = 0;
+    } else if (state !== 'copying' && rejected >= 2 * this.#warnedRejected) {
+      const text = describeRejected(await this.#readRejected(signal));
+      if (text !== undefined) logger.warn({ stream, rejected }, text);
+      this.#warnedRejected = rejected;
+    }
   }
 
   #reportRetained(): void {
@@ -295,10 +314,32 @@ export class TableSync implements AsyncDisposable {
 
   /**
    * Resolves when the target has everything that the source had committed at the time of the call.
-   * Rows that the target refuses are not waited for.
+   * Rejects with ERR_INCOMPLETE if rows are still rejected after another try, or if `tables: 'all'`
+   * has left out a table.
    */
   caughtUp(options: SyncWaitOptions = {}): Promise<void> {
-    return this.#limitedRequest('caughtUp', options, undefined);
+    return this.#requests.limit('sync.caughtUp', options, async (signal) => {
+      await this.drain(signal);
+      await this.confirm(signal);
+    });
+  }
+
+  /** Resolves when every change so far has been applied or rejected. @internal */
+  drain(signal: AbortSignal): Promise<void> {
+    return this.#request(undefined, signal);
+  }
+
+  /** Rejects if the target lacks something after `drain`. @internal */
+  async confirm(signal: AbortSignal): Promise<void> {
+    const { all } = this.#parts;
+    if (this.#status.read().rejected > 0) {
+      await this.#request(async (session) => session.expectRepairs(), signal);
+      await this.drain(signal);
+    }
+    const read = () => this.#request((_, each) => this.#readRejected(each), signal);
+    await refuseRejectedRows(this.#status.read().rejected, read);
+    if (all === undefined) return;
+    refuseOmittedTables(await this.#request((_, each) => all.findOmitted(each), signal));
   }
 
   /**
@@ -390,7 +431,7 @@ export class TableSync implements AsyncDisposable {
       run: (work) => this.#request(work, signal, givesUp),
       caughtUp: () => this.#request(undefined, signal, givesUp),
       warn: (message) => logger.warn({ stream }, message),
-      blindTables: () => this.status().blindSpots?.map(({ table }) => table) ?? [],
+      blindTables: () => [...new Set(this.status().blindSpots?.map(({ table }) => table))],
       rejected: () => this.rejected(),
       observe: async (observer, work) => {
         this.#observers.add(observer);
@@ -430,9 +471,13 @@ export class TableSync implements AsyncDisposable {
   /**
    * Returns the rejected rows with their reasons. For a `KvSource`, it includes unmappable keys.
    */
-  async rejected(): Promise<readonly RejectedRow[]> {
+  rejected(): Promise<readonly RejectedRow[]> {
+    return this.#readRejected(this.#closing.signal);
+  }
+
+  async #readRejected(signal: AbortSignal): Promise<readonly RejectedRow[]> {
     const { sink, source, stream } = this.#parts;
-    const rejected = await sink.readRejected(stream, this.#closing.signal);
+    const rejected = await sink.readRejected(stream, signal);
     return [...(source.refused ?? []), ...rejected];
   }
 

@@ -29,7 +29,7 @@ export interface DualWriterOptions<Client extends PgClient> {
   /** The `pg.Pool` of the database that `sync` writes to. Needed for `shadow`. */
   readonly secondary?: HostPool<Client> | undefined;
   /** The replication from the primary to the secondary, as `syncTables` returns it. */
-  readonly sync: Pick<TableSync, 'caughtUp' | 'status'>;
+  readonly sync: Pick<TableSync, 'caughtUp'>;
   /**
    * - `async`: `write` does not wait for the secondary.
    * - `strict`: `write` waits for it. This process must be the one that runs `sync`.
@@ -76,7 +76,7 @@ export interface ShadowReads {
 }
 
 const POOL = withMethods('connect', 'on', 'listenerCount');
-const SYNC = withMethods('caughtUp', 'status');
+const SYNC = withMethods('caughtUp');
 const RULES: Rules = {
   primary: POOL,
   secondary: POOL,
@@ -140,14 +140,12 @@ export class DualWriter<Client extends PgClient> {
     return { value, isCopied };
   }
 
-  async #isCopied(): Promise<boolean> {
+  #isCopied(): Promise<boolean> {
     const { sync, timeoutMs = 5000 } = this.#options;
-    const isCaughtUp = await sync.caughtUp({ timeoutMs }).then(
+    return sync.caughtUp({ timeoutMs }).then(
       () => true,
       () => false,
     );
-    // `caughtUp` does not wait for rows that the secondary rejects.
-    return isCaughtUp && sync.status().rejected === 0;
   }
 
   /**

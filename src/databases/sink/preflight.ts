@@ -1,4 +1,4 @@
-// Preflight checks: each returns its reasons to refuse a new stream. The checks of triggers are in
+// Preflight checks: each returns its reasons to refuse a stream. The checks of triggers are in
 // `write-mode.ts`.
 import { type Converters, hasConverter } from '../shared/converters.ts';
 import type { SinkDialect } from './dialect.ts';

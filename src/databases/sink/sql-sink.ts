@@ -227,7 +227,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     const hasCursor = await this.#lookUp(stream, signal);
     const facts = this.#modeFacts;
     const { source } = this.#options;
-    // This may read whole tables of the source, which is not worth a warning.
+    // This may read whole tables of the source, and an existing stream lists such rows as rejected.
     this.#brokenConstraints = hasCursor
       ? []
       : await checkConstraints(this.#dialect, facts, source, signal);

@@ -32,20 +32,12 @@ export function checkDatabase(database: SqlDatabase, signal: AbortSignal): Promi
   });
 }
 
-/**
- * Sequences that only collide after a restart have lost no row so far. So a stream that has run
- * before gets a warning for those that remain, while a new one is refused.
- */
 export async function checkPair(
   primary: PairSide,
   secondary: PairSide,
-  { isNew, logger }: { readonly isNew: boolean; readonly logger: Logger },
+  logger: Logger,
   signal: AbortSignal,
 ): Promise<void> {
-  const object = (table: string, problem: string) => {
-    if (isNew) throw refusal([table], problem);
-    logger.warn({ table }, refusal([table], problem).message);
-  };
   const pairs: SequencePair[] = [];
   for (const one of primary.tables) {
     const other = secondary.tables.find(({ shape }) => shape.name === one.shape.name);
@@ -58,8 +50,8 @@ export async function checkPair(
     const first = await readKeySequence(primary.database, one, signal);
     const second = first && (await readKeySequence(secondary.database, other, signal));
     if (first === undefined || second === undefined) continue;
-    if (first === 'unknown' || second === 'unknown') object(table, UNKNOWN_SEQUENCE);
-    else pairs.push({ table, first, second });
+    if (first === 'unknown' || second === 'unknown') throw refusal([table], UNKNOWN_SEQUENCE);
+    pairs.push({ table, first, second });
   }
   const colliding = pairs.filter(({ first, second }) => mayCollideNow(first, second));
   if (colliding.length > 0) {
@@ -70,8 +62,8 @@ export async function checkPair(
   }
   for (const { first, second, table } of pairs) {
     const plan = planStarts(first, second);
-    if (plan === undefined) object(table, explainRestart(first, second));
-    for (const sequence of plan ?? []) {
+    if (plan === undefined) throw refusal([table], explainRestart(first, second));
+    for (const sequence of plan) {
       const side = sequence === first ? primary : secondary;
       const statement = `alter sequence ${sequence.name} start with ${sequence.last}`;
       await side.alter(statement, signal);

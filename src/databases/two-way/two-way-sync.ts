@@ -43,7 +43,7 @@ export class TwoWaySync implements AsyncDisposable {
 
   /**
    * Resolves when each database has everything that the other one had committed at the time of the
-   * call, or a write that wins against it. Rows that a database refuses are not waited for.
+   * call, or a write that wins against it. Rejects with ERR_INCOMPLETE if rows are rejected.
    */
   caughtUp(options: SyncWaitOptions = {}): Promise<void> {
     const cause = () => {
@@ -54,11 +54,12 @@ export class TwoWaySync implements AsyncDisposable {
     return withWaitOptions('sync.caughtUp', options, limits, async (signal) => {
       // The second round carries the rows that a stream has sent back in the first one.
       for (let round = 0; round < 2; round++) {
-        await Promise.all(this.#streams.map((stream) => stream.caughtUp({ signal })));
+        await Promise.all(this.#streams.map((stream) => stream.drain(signal)));
       }
-      // A write in the target may have made room for a row, which its stream does not notice.
-      const waiting = this.#streams.filter((stream) => stream.status().rejected > 0);
-      await Promise.all(waiting.map((stream) => stream.retry({ signal })));
+      // Both try their rejected rows again, even if one of them fails.
+      const confirmations = this.#streams.map((stream) => stream.confirm(signal));
+      await Promise.allSettled(confirmations);
+      await Promise.all(confirmations);
     });
   }
 

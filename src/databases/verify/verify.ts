@@ -39,8 +39,8 @@ export interface VerifyProgress {
 /** The result of `TableSync.verify`. */
 export interface VerifyReport {
   /**
-   * True if no row differed, and none is rejected. It is false also if all rows were repaired. A
-   * value is compared as the target's type reads it, so its meaning may still have changed.
+   * True if no row differed, none is rejected, and no table is omitted. It is false also if all
+   * rows were repaired.
    */
   readonly equal: boolean;
   /** How many of the source's rows were compared. */
@@ -55,6 +55,8 @@ export interface VerifyReport {
   readonly isTruncated: boolean;
   /** How many rows of these tables `rejected()` lists. */
   readonly rejected: number;
+  /** With `tables: 'all'`, the tables that were skipped or are new, unless `tables` is given. */
+  readonly omitted: readonly string[];
   /** How many rows were written again, and are equal now. */
   readonly repaired: number;
 }
@@ -109,18 +111,21 @@ export class TableVerification {
       this.#unrepaired.length - (await confirmRows(access, this.#unrepaired)).length;
     await access.caughtUp();
     const rejected = (await access.rejected()).filter(({ table }) => isChosen(table)).length;
+    const all = tables === undefined ? access.all : undefined;
+    const omitted = all === undefined ? [] : await access.run((_, each) => all.findOmitted(each));
     const named = (kind: RowDifference['kind']) =>
       [...this.#named.values()].flatMap(({ key, table, ...row }) => {
         return row.kind === kind ? [{ table, key }] : [];
       });
     return {
-      equal: this.#differences === 0 && rejected === 0,
+      equal: this.#differences === 0 && rejected === 0 && omitted.length === 0,
       rows: this.#rows,
       missing: named('missing'),
       mismatch: named('mismatch'),
       extra: named('extra'),
       isTruncated: this.#differences > this.#named.size,
       rejected,
+      omitted,
       repaired: this.#repaired,
     };
   }

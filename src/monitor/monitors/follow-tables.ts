@@ -6,7 +6,15 @@ import type { SyncTaskAbout } from './sync-run.ts';
 
 /** The part of a `TableSync`'s status that a monitor reads. */
 export interface FollowedStatus {
-  readonly state: 'idle' | 'starting' | 'copying' | 'running' | 'paused' | 'retrying' | 'stopped';
+  readonly state:
+    | 'idle'
+    | 'starting'
+    | 'copying'
+    | 'running'
+    | 'incomplete'
+    | 'paused'
+    | 'retrying'
+    | 'stopped';
   readonly reason?: string | undefined;
   readonly recordsSynced: number;
   readonly errorCount: number;
@@ -50,6 +58,7 @@ export function followTables(
   };
 }
 
+const RUNNING = { state: 'running', reason: undefined } as const;
 const NOTHING = { recordsSynced: 0, errorCount: 0, rejected: 0 };
 
 function record(
@@ -59,7 +68,9 @@ function record(
   status: FollowedStatus,
   before: Pick<FollowedStatus, 'recordsSynced' | 'errorCount' | 'rejected'>,
 ): void {
-  const { errorCount, lagMs, reason, recentErrors, recordsSynced, rejected, state } = status;
+  const { errorCount, lagMs, recentErrors, recordsSynced, rejected } = status;
+  // A monitor shows rejected rows by their number.
+  const { reason, state } = status.state === 'incomplete' ? RUNNING : status;
   monitor.recordStart(task, aboutOf(name));
   const oldestAtMs = lagMs > 0 ? monitor.wallMs() - lagMs : undefined;
   const isBusy = state === 'starting' || state === 'copying';

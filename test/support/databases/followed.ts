@@ -7,6 +7,7 @@ import {
   type TableSync,
 } from 'coxswain/databases';
 import { systemClock } from '../../../src/host/index.ts';
+import { drained } from './drained.ts';
 
 export interface MemoryTarget {
   readonly sink: ChangeSink;
@@ -73,7 +74,7 @@ export async function follow({ target, ...options }: FollowOptions): Promise<Fol
   const warn = (_: object, message: string) => void warnings.push(message);
   const logger = { debug() {}, info() {}, warn, error: warn };
   const sync = await syncTables({ pollMs: 3_600_000, clock, logger, to: memory.sink, ...options });
-  await sync.caughtUp();
+  await drained(sync);
   const later = (ms = 11_000) => {
     skippedMs += ms;
     return sync.caughtUp();

@@ -18,7 +18,6 @@ const SETTINGS: Readonly<Record<MysqlKind, readonly string[]>> = {
     '--innodb-flush-method=nosync',
     '--innodb-file-per-table=0',
     '--innodb-log-writer-threads=0',
-    '--performance-schema=0',
     '--mysqlx=0',
   ],
 };

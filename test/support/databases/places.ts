@@ -11,6 +11,7 @@ import {
 } from 'coxswain/databases';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
+import { drained } from './drained.ts';
 import { mariadb, openMariadb } from './mariadb.ts';
 import { server } from './pair.ts';
 import { createFolder, hasSqlite, sqliteDrivers } from './sqlite.ts';
@@ -169,7 +170,7 @@ export function createStreams(): Streams {
         ...options,
       });
       syncs.push(sync);
-      await sync.caughtUp({ timeoutMs: 50_000 });
+      await drained(sync, { timeoutMs: 50_000 });
       return sync;
     },
     close: async () => {

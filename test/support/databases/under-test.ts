@@ -42,7 +42,7 @@ export async function postgresSource(
   const database = fromPg(pool);
   const make = () =>
     isTimed
-      ? new timestamps.PostgresTimestampSource({ database, tables, overlapMs: 60_000, logger })
+      ? new timestamps.PostgresTimestampSource({ database, tables, overlapMs: 60_000 })
       : new PostgresTriggerSource({
           database,
           tables,

@@ -76,7 +76,7 @@ function addedTable(plan: Plan, name: string, types: Readonly<Record<string, str
     id,
     name: column,
     type,
-    isNullable: id > 0,
+    isNullable: id > 0 && type !== 'write time',
     isUnique: false,
   }));
   const id = 1 + Math.max(...plan.tables.map((table) => table.id));

@@ -187,6 +187,6 @@ class TableDrawer {
   #timeColumn(): readonly Column[] {
     if (!this.#outline.settings.includes('timestamps')) return [];
     const type = this.#dice.pick(['write time', 'write second']);
-    return [{ ...this.#column(type, true), name: 'updated_at' }];
+    return [{ ...this.#column(type, false), name: 'updated_at' }];
   }
 }

@@ -38,6 +38,8 @@ export async function openMysql(
   const admin = await connect('+00:00');
   const plain = `'${name}'@'${address.host}'`;
   await admin.run(`create user ${plain}; grant ${RIGHTS} on ${name}.* to ${plain}`);
+  if (kind === 'mysql')
+    await admin.run(`grant select on performance_schema.metadata_locks to ${plain}`);
   // With a binary log, only a privileged role may create triggers, unless the server trusts all.
   const [logged] = await admin.select('select @@log_bin and not @@log_bin_trust_function_creators');
   const line = new Line();

@@ -189,20 +189,23 @@ class Run {
       await this.#expectOthers(ailing);
       return false;
     }
-    await stream.catchUp();
     if (this.#isSwept()) {
+      await stream.catchUp();
       for (const { line } of [world.source, world.target]) line.spare();
       await stream.catchUp();
       world.trace('an hour passes');
       stream.pass(HOUR_MS);
-      await stream.catchUp();
     }
+    const isEqual = await stream.catchUp();
     const tables = world.listed;
-    // A row that waited for one that did not fit is only tried again twice a minute.
-    if (this.#isSwept() || tables.some((table) => this.#judge.isTainted(table))) {
-      await stream.call('retry', (sync) => sync.retry());
-    }
     const rejected = await stream.rejected();
+    if (isEqual !== (rejected.length === 0)) {
+      const verdict = isEqual ? 'resolves' : 'rejects';
+      throw new Broken(
+        'wrong verdict',
+        `caughtUp ${verdict} with ${rejected.length} rejected rows`,
+      );
+    }
     world.count('rows compared', await this.#judge.compare(tables, rejected));
     world.count('rows rightly rejected', rejected.length);
     world.count('checks');
@@ -224,7 +227,7 @@ class Run {
   }
 
   #isSwept(): boolean {
-    return this.#world.needsSweep || this.#world.has('timestamps');
+    return (this.#world.needsSweep && this.#world.hasBlindSpot) || this.#world.has('timestamps');
   }
 
   /** The tables that have nothing to do with the ailing ones must become equal. */

@@ -6,7 +6,7 @@
 import type { TwoWayRejectedRow, TwoWaySync } from 'coxswain/databases';
 import { Application } from './application.ts';
 import { SchemaWriter, type Side } from './create-schema.ts';
-import { type Library, messageOf } from './database.ts';
+import { fieldOf, type Library, messageOf } from './database.ts';
 import { columnsOf, type Step, type Table, type WriteAction } from './plan.ts';
 import { quote, quoteAll } from './sql.ts';
 import { Broken, shorten, World } from './world.ts';
@@ -162,11 +162,15 @@ export class TwoWayRun {
     const isSettled = this.#hasSettled || this.#writers.size === 0;
     const sync = await this.#start();
     world.trace('caughtUp()');
-    await sync.caughtUp({ timeoutMs: MAX_WAIT_MS }).catch((error) => {
+    const refusal = await sync.caughtUp({ timeoutMs: MAX_WAIT_MS }).catch((error) => {
+      if (fieldOf(error, 'code') === 'ERR_INCOMPLETE') return messageOf(error);
       throw new Broken('never catches up', messageOf(error));
     });
     for (const side of SIDES) world[side].line.spare();
     const rejected = await sync.rejected();
+    if (refusal === undefined && rejected.length > 0) {
+      throw new Broken('wrong verdict', `caughtUp resolves with ${rejected.length} rejected rows`);
+    }
     const [primary, secondary] = [await this.#read('source'), await this.#read('target')];
     const excused = world.tables.filter((table) => isInConflict(table, rejected));
     const isExcused = (key: string) => excused.some(({ name }) => key.startsWith(`${name} (`));

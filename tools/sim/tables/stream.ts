@@ -15,6 +15,7 @@ const MAX_ERRORS = 10;
 const MAX_WAIT_MS = 45_000;
 /** No plan has nearly as many rows, so a copy that has written more goes round in circles. */
 const MAX_RECORDS = 50_000;
+const HOUR_MS = 3_600_000;
 const TICK_MS = 10;
 /** Longer than any interval at which the library tries something again. */
 const RETRY_MS = 61_000;
@@ -58,6 +59,8 @@ export class Stream {
   #sync: TableSync | undefined;
   /** The last warning or error. */
   #complaint = '';
+  /** Whether the library has refused the source's blind spot, which is accepted from then on. */
+  #isSwept = false;
 
   constructor(world: World, library: Library) {
     this.#world = world;
@@ -86,6 +89,7 @@ export class Stream {
       ...(world.has('named stream') && { name: 'search' }),
       ...(world.has('notify') && { notify: true }),
       ...(world.has('timestamps') && { capture: 'timestamps' as const }),
+      ...(this.#isSwept && { sweepMs: HOUR_MS }),
       ...(world.plan.target === 'createTables' && { createTables: true }),
     };
     world.trace(`syncTables(${JSON.stringify(chosen)})`);
@@ -140,6 +144,11 @@ export class Stream {
         if (error instanceof Broken) throw error;
         const message = messageOf(error);
         world.trace(`  ${fieldOf(error, 'code')}: ${message}`);
+        if (world.hasBlindSpot && !this.#isSwept && message.includes('the option sweepMs')) {
+          this.#isSwept = true;
+          world.count('blind spots accepted');
+          continue;
+        }
         const side =
           fieldOf(error, 'code') === 'ERR_SCHEMA' ? findCause(world, message) : undefined;
         if (side === undefined) throw new Broken('schema refused', message);
@@ -194,19 +203,24 @@ export class Stream {
     this.#complaint = '';
   }
 
-  /** With `needsRemedy`, the target lacks something, and the library has to say what to run. */
-  async catchUp(needsRemedy = false): Promise<void> {
+  /**
+   * Returns false if `caughtUp` has rejected for rejected rows. With `needsRemedy`, the target
+   * lacks something, and the library has to say what to run.
+   */
+  async catchUp(needsRemedy = false): Promise<boolean> {
     const sync = await this.start();
     this.#world.trace('caughtUp()');
     const ended = new AbortController();
-    let [isDone, mayRun] = [false, needsRemedy];
+    let [isDone, isEqual, mayRun] = [false, false, needsRemedy];
     // A call may reject while a table is suspended, and a later one must resolve.
     const ask = async () => {
       while (!isDone && !ended.signal.aborted) {
         try {
           await sync.caughtUp({ signal: ended.signal });
-          isDone = true;
+          [isDone, isEqual] = [true, true];
         } catch (error) {
+          isDone = fieldOf(error, 'code') === 'ERR_INCOMPLETE';
+          if (isDone) return;
           if (!ended.signal.aborted) this.#complaint = messageOf(error);
           this.pass(RETRY_MS);
           await sleep(5 * TICK_MS);
@@ -220,6 +234,7 @@ export class Stream {
       return isDone;
     };
     await this.waitUntil('never catches up', condition, ask()).finally(() => ended.abort());
+    return isEqual;
   }
 
   /** Makes an idle stream look for changes now, instead of after `pollMs`. */

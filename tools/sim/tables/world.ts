@@ -38,7 +38,7 @@ export class World {
   readonly unlisted = new Set<number>();
   /** Whether the target has its tables. */
   hasTarget: boolean;
-  /** Rows were deleted in a way that only the hourly comparison of keys finds, as documented. */
+  /** Rows were deleted without a trigger, which is a blind spot of some sources. */
   needsSweep = false;
   /** Runs whenever the library turns to the source, and delays that call. */
   beforeSourceCall: (() => Promise<unknown>) | undefined;
@@ -54,6 +54,12 @@ export class World {
 
   get listed(): readonly Table[] {
     return this.tables.filter(({ id }) => !this.unlisted.has(id));
+  }
+
+  /** Whether deleted rows can go unnoticed, which the option `sweepMs` has to accept. */
+  get hasBlindSpot(): boolean {
+    const isMysql = this.plan.from === 'mariadb' || this.plan.from === 'mysql';
+    return this.has('timestamps') || (isMysql && this.has('plain source role'));
   }
 
   has(setting: Setting): boolean {

@@ -7,6 +7,7 @@ import { pause } from '../../../host/index.ts';
 import { reasonOf } from '../../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../../lib/retry-delay.ts';
 import { sqlStateOf } from '../../shared/database-error.ts';
+import { ProgressLog } from '../../shared/progress-log.ts';
 import { readerOf, type SourceReaderInfo } from '../../shared/reader-registry.ts';
 import type { SqlConnection, SqlDatabase } from '../../shared/sql-database.ts';
 import { BEGIN_IN_SOURCE, list, SCHEMA } from '../../shared/sql-text.ts';
@@ -172,7 +173,9 @@ export class CaptureInstaller {
       const wake = notify ? await readWakeTrigger(connection) : 'safe';
       return { captures: await readCaptures(connection, tables), wake };
     });
+    const progress = new ProgressLog(this.#options);
     for (const [at, table] of tables.entries()) {
+      progress.report(`${database.label}: installing`, at, tables.length, 'tables');
       const { catalog, shape } = table;
       const capture = found.captures[at];
       if (capture?.id === undefined) await this.#createTriggers(table, signal);

@@ -5,12 +5,12 @@
 // everything that is not older than the oldest open transaction, and skips the row versions that it
 // has already sent.
 import type {
+  BlindSpot,
   Change,
   ChangedRows,
   ChangeSource,
   Clock,
   DescribeOptions,
-  Logger,
   OpenedSource,
   RejectedRow,
   SourceDescription,
@@ -36,7 +36,6 @@ export interface TimestampSourceOptions {
   /** How long transactions may take if this role cannot see when they began, in ms. */
   readonly overlapMs: number;
   readonly clock?: Clock | undefined;
-  readonly logger: Logger;
 }
 
 interface TablePosition {
@@ -73,7 +72,6 @@ interface Round {
 }
 
 export class PostgresTimestampSource extends TableReader implements ChangeSource {
-  readonly #options: TimestampSourceOptions;
   #history = '';
   #timeline = 0;
   #cursor: TimestampCursor = { history: '', timeline: 0, places: {} };
@@ -91,7 +89,6 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
 
   constructor(options: TimestampSourceOptions) {
     super(options.database, options.tables, options.clock ?? systemClock);
-    this.#options = options;
     this.#bounds = new CommitBounds(options.database, options.overlapMs);
   }
 
@@ -104,7 +101,36 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
     this.#timeline = await withConnection(this.database, signal, (each) =>
       this.#readTimeline(each),
     );
-    return description;
+    const { canSeeAll } = await this.#bounds.read(signal);
+    const blindSpots = this.tables.flatMap((table) => this.#findBlindSpots(table, canSeeAll));
+    return { ...description, blindSpots };
+  }
+
+  #findBlindSpots(table: PostgresSourceTable, canSeeAll: boolean): readonly BlindSpot[] {
+    const { catalog, mapping, role, shape } = table;
+    const spots: BlindSpot[] = [];
+    const add = (acceptedBy: BlindSpot['acceptedBy'], reason: string) =>
+      spots.push({ table: shape.name, reason: `${this.database.label}: ${reason}`, acceptedBy });
+    if (mapping.deletedColumn === undefined) {
+      add('sweepMs', 'without a deletedColumn, a deleted row stays in the target until a sweep');
+    }
+    const late = 'the changes of a long transaction are missed';
+    if (this.isStandby) add('overlapMs', `on a standby, ${late}`);
+    else if (!canSeeAll) {
+      const fact = `this role cannot see open transactions, so ${late}`;
+      add('overlapMs', `${fact}: grant pg_read_all_stats to ${role}`);
+    }
+    const column = `column ${mapping.updatedColumn} of table ${shape.name}`;
+    const alter = `alter table ${catalog.sql} alter ${this.#timeOf(table)[0]}`;
+    if (catalog.columns.some((each) => each.name === mapping.updatedColumn && each.isNullable)) {
+      const fact = `${column} can be null, and a row without a time is missed`;
+      add('copyEveryMs', `${fact}: ${alter} set not null`);
+    }
+    if (!this.#hasZone(table)) {
+      const risk = "changes are missed if a session's time zone is west of the server's and of UTC";
+      add('copyEveryMs', `${column} has no zone, so ${risk}: ${alter} type timestamptz`);
+    }
+    return spots;
   }
 
   async #readTimeline(connection: SqlConnection): Promise<number> {
@@ -149,7 +175,7 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
 
   async open(
     cursor: string | undefined,
-    stream: string,
+    _stream: string,
     signal: AbortSignal,
   ): Promise<OpenedSource> {
     const known: Partial<TimestampCursor> = cursor === undefined ? {} : JSON.parse(cursor);
@@ -164,7 +190,6 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
     }
     const { tables } = this;
     const bounds = await this.#bounds.read(signal);
-    this.#warn(stream, bounds);
     const { altered, changed, traits } = await inTransaction(
       this.database,
       BEGIN_READING,
@@ -197,22 +222,6 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
   #write(cursor: Partial<TimestampCursor>): string {
     const { traits } = this.#cursor;
     return JSON.stringify({ ...cursor, traits, unreadable: this.unreadable.stored });
-  }
-
-  #warn(stream: string, { canSeeAll }: Bounds): void {
-    const { logger, overlapMs } = this.#options;
-    const warn = (message: string) => logger.warn({ stream }, `${this.database.label}: ${message}`);
-    if (!canSeeAll || this.isStandby) {
-      const advice = 'grant pg_read_all_stats to this role, or raise overlapMs';
-      warn(`transactions that take longer than ${overlapMs} ms are missed; ${advice}`);
-    }
-    for (const table of this.tables.filter((each) => !this.#hasZone(each))) {
-      const [time] = this.#timeOf(table);
-      const fact = `column ${table.mapping.updatedColumn} of table ${table.shape.name} has no zone`;
-      const risk =
-        "changes are missed if a session sets a time zone west of the server's and of UTC";
-      warn(`${fact}, so ${risk}: alter table ${table.catalog.sql} alter ${time} type timestamptz`);
-    }
   }
 
   #hasZone(table: PostgresSourceTable): boolean {
