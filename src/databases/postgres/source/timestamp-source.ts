@@ -50,6 +50,11 @@ interface TimestampCursor {
   /** It changes when a standby becomes the primary, and after a restore from an archive. */
   readonly timeline: number;
   readonly places: Readonly<Record<string, TablePosition>>;
+  /**
+   * How many batches have had changes. The places can stay the same for many of them, and a target
+   * that was restored is only recognised by its cursor.
+   */
+  readonly batches?: number | undefined;
   readonly traits?: TableTraits | undefined;
   readonly unreadable?: readonly RejectedRow[] | undefined;
 }
@@ -205,6 +210,7 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
       history: this.#history,
       timeline: this.#timeline,
       places: Object.fromEntries(places),
+      batches: known.batches,
       traits,
     };
     this.#followed = tables;
@@ -259,6 +265,9 @@ export class PostgresTimestampSource extends TableReader implements ChangeSource
     // Tables with several pages of recent rows begin together, or one might always be under way.
     if (isComplete)
       for (const [name, round] of this.#rounds) if (round.isAtEnd) this.#end(name, round);
+    if (changes.length > 0) {
+      this.#cursor = { ...this.#cursor, batches: (this.#cursor.batches ?? 0) + 1 };
+    }
     return {
       changes,
       to: this.#write(this.#cursor),
