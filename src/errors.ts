@@ -308,10 +308,11 @@ export type ErrorCode =
   | 'ERR_PEER_REFUSED'
   /**
    * A member refuses a request over HTTP: the token is missing or unknown, or lacks the permission.
+   * Or a device refuses a write that its hub has not granted.
    *
    * - `not-applied`: The message names the permission or the namespace. Use another token, or
    *   change the option `tokens` on every member. A machine that is written by hand needs an
-   *   `input` schema.
+   *   `input` schema. For a device, change its grants at the hub.
    * - `unknown`: The token lost its permissions while the client was retrying a command. Read the
    *   state to see whether the command was applied.
    */

@@ -88,8 +88,8 @@ try {
   await showTakings();
 
   out.section('A refused price', 'Somebody at south-1 sets the price of tea to 0.');
-  await south.ask('giveAway', 'tea');
-  out.say(`south-1 keeps a record of ${await south.until('refusals', /tea/)}`);
+  out.say(`south-1 may set prices: ${await south.ask('maySetPrices')}`);
+  out.say(`the write ends with ${await south.ask('giveAway', 'tea')}`);
   const [atTill, atOffice] = [await south.ask('price', 'tea'), await catalogue.get('tea')];
   out.say(`tea costs ${atTill} at south-1, and ${atOffice?.content} at the office`);
 

@@ -1,8 +1,9 @@
 // A till: a device that sells with or without its hub. Its options come from COXSWAIN_ variables.
 // The messages from the parent process stand in for its screen and its keyboard.
 import { randomUUID } from 'node:crypto';
+import type { CoxswainError } from 'coxswain';
 import { openCluster } from 'coxswain/cluster';
-import { ConflictStore, type SyncPeerStatus } from 'coxswain/sync';
+import type { SyncPeerStatus } from 'coxswain/sync';
 
 export interface Order {
   readonly product: string;
@@ -31,17 +32,13 @@ const actions = {
     // Each order has its own key, so the tills of a shop never conflict.
     await orders.set(randomUUID(), { product, cents });
   },
-  async giveAway(product: string) {
-    await catalogue.set(product, 0);
-  },
-  async refusals() {
-    const records = new ConflictStore<number>({ proposer: till.proposer, namespace: 'catalogue' });
-    const lines = [];
-    for await (const { by, conflict, reason } of records.list()) {
-      if (by === 'refusal') lines.push(`${conflict.key} at ${conflict.target.content}: ${reason}`);
-    }
-    return lines.join('\n');
-  },
+  /** A real till would disable this button. */
+  maySetPrices: () => till.sync?.mayWrite('catalogue'),
+  giveAway: (product: string) =>
+    catalogue.set(product, 0).then(
+      () => 'done',
+      (error: CoxswainError) => error.code,
+    ),
   /** A till retries by itself, at least once a minute. This is its button "Sync now". */
   syncNow: () => till.sync?.resume(),
 };

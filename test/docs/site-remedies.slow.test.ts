@@ -112,30 +112,30 @@ test.each([
   expect([eu, restored].map(sizeOf)).toEqual([count, count]);
 });
 
-test.each([
-  ['before', 1],
-  ['after', undefined],
-])('if a restored hub repeats a grant %s its device calls, the order is %s', async (when, kept) => {
-  const { hub, openTill, pass, start, world } = await openHub();
-  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: NAMESPACES }] });
-  const till = await openTill();
-  await pass();
-  const backup = await hub.image();
-  await hub.engine.devices.update('till', { grants: GRANTS });
-  await pass();
-  await till.keys().set('order', 1);
-  await pass();
-  expect(hub.get('order')).toBe(1);
-  await world.value(hub.engine.close());
-  world.lines.cut('till');
-  const restored = await start(backup);
-  if (when === 'after') world.lines.heal();
-  await pass(70_000);
-  await restored.engine.devices.update('till', { grants: GRANTS });
-  world.lines.heal();
-  await pass(70_000);
-  expect([restored.get('order'), till.get('order')]).toEqual([kept, kept]);
-});
+test.each(['before', 'after'])(
+  'a restored hub repeats a grant %s its device calls',
+  async (when) => {
+    const { hub, openTill, pass, start, world } = await openHub();
+    await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: NAMESPACES }] });
+    const till = await openTill();
+    await pass();
+    const backup = await hub.image();
+    await hub.engine.devices.update('till', { grants: GRANTS });
+    await pass();
+    await till.keys().set('order', 1);
+    await pass();
+    expect(hub.get('order')).toBe(1);
+    await world.value(hub.engine.close());
+    world.lines.cut('till');
+    const restored = await start(backup);
+    if (when === 'after') world.lines.heal();
+    await pass(70_000);
+    await restored.engine.devices.update('till', { grants: GRANTS });
+    world.lines.heal();
+    await pass(70_000);
+    expect([restored.get('order'), till.get('order')]).toEqual([1, 1]);
+  },
+);
 
 test('if hub and till are restored, and the till syncs first, a lost order returns', async () => {
   const { hub, openTill, pass, start, world } = await openHub();

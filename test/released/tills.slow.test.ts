@@ -35,13 +35,13 @@ describe.each(['4cfa235', '2510727'])('the data of %s', (release) => {
         TILLS.map((name) => open({ ...options.till(name, secrets[name]), clock })),
       );
       await expect.poll(() => stolen.sync.peers()[0].state, PATIENTLY).toBe('refused');
-      await offline.keys('prices').set('tea', 0);
       for (const site of [offline, restored, office]) {
         await expect.poll(() => ordersAt(site), PATIENTLY).toEqual(ORDERS);
         await expect
           .poll(() => site.keys('prices').get('tea'), PATIENTLY)
           .toMatchObject({ content: 350 });
       }
+      await expect(offline.keys('prices').set('tea', 0)).rejects.toThrow('may not write');
       expect(await ordersAt(stolen)).toContain('stolen/9');
     },
   );

@@ -127,6 +127,12 @@ export function refusalError(refusal: KvRefusal): CoxswainError {
       const message = `the limit of ${refusal.what} is reached${REMEDIES[refusal.what] ?? ''}`;
       return new CoxswainError('ERR_QUEUE_FULL', message, { ...details, retryable: true });
     }
+    case 'denied': {
+      const message =
+        `this device may not write the namespace ${JSON.stringify(refusal.namespace)}: grant it ` +
+        'at the hub. To avoid this error, ask sync.mayWrite first';
+      return new CoxswainError('ERR_ACCESS_DENIED', message, details);
+    }
     case 'no-lease':
       return new CoxswainError('ERR_CONDITION', `lease ${refusal.lease} has ended`, details);
     case 'held': {

@@ -35,3 +35,8 @@ export function outlivesLease(version: Version, end: Version): boolean {
   if (!mayHaveFields(version)) return version.stamp.hlc > hlc;
   return covers(writesIn(version), dot) && !isLastIn(version, dot);
 }
+
+/** @internal */
+export function isLeaseEnd({ deleted, labels }: Version): boolean {
+  return deleted && leasedWriteIn(labels) !== undefined;
+}

@@ -53,7 +53,7 @@ function isSequel(earlier: SiteHeader, later: SiteHeader): boolean {
     earlier.runId !== undefined &&
     earlier.runId === later.runId &&
     earlier.revision <= later.revision &&
-    earlier.access?.rescanAt === later.access?.rescanAt &&
+    earlier.access?.grantedAt === later.access?.grantedAt &&
     String(earlier.namespaces) === String(later.namespaces) &&
     isSameCheckpoint(earlier.checkpoint, later.checkpoint)
   );

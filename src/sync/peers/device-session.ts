@@ -25,6 +25,8 @@ export class DeviceSession {
   announced = 0;
   /** The revision of the grants under which the hub has warned of a missing one. */
   warnedAt: number | undefined;
+  /** Likewise, for a change in a namespace that the device may only read. */
+  warnedOfChangesAt: number | undefined;
   /** Wakes the device's latest poll. */
   poll: { notify(): void } | undefined;
   readonly #log: SiteLog;
@@ -48,17 +50,8 @@ export class DeviceSession {
     return `device ${this.site}`;
   }
 
-  /** The hub writes this key when it refuses a change. */
-  get rescanKey(): string {
-    return `rescan ${this.site}`;
-  }
-
   get grantedAt(): number {
     return metadataRevision(this.#log, this.grantsKey);
-  }
-
-  get rescanAt(): number {
-    return Math.max(this.grantedAt, metadataRevision(this.#log, this.rescanKey));
   }
 
   mayWrite(namespace: string): boolean {

@@ -54,10 +54,9 @@ export interface VersionPlanner {
   /**
    * Plans the writes for versions from another site, and writes nothing. Each key may occur once.
    * `known` has the writes that this site knows in the namespace. If it covers a version whose key
-   * does not exist here, the key was deleted, and the version is ignored. With `isReadOnly`, a hub
-   * has sent the versions, and each must replace whatever this site has.
+   * does not exist here, the key was deleted, and the version is ignored.
    */
-  plan(versions: readonly Version[], known: Vector, isReadOnly?: boolean): Promise<VersionPlan>;
+  plan(versions: readonly Version[], known: Vector): Promise<VersionPlan>;
   /**
    * Call it after each plan that was written. Re-evaluates open conflicts against their keys, whose
    * new versions may have resolved them, and evicts records that exceed their bound.

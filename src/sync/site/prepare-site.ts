@@ -41,6 +41,7 @@ export async function prepareSite(
       const { site: epoch } = site.log;
       await beginEpochs(site, signal);
       await site.lineage.beginRun(site.log.site !== epoch);
+      await site.grants.store();
       return;
     } catch (error) {
       const { code, retryable } = error as Partial<CoxswainError>;

@@ -2,7 +2,9 @@
 // cursor may have passed them: the namespace was not shared at that time. Each version is read
 // once.
 import { type Dot, type SiteLog, siteNameOf, type Version } from '../../versions/index.ts';
-import { isWrittenHere } from '../protocol/index.ts';
+import { writesIn } from '../../versions/internal.ts';
+import { isAbsence, isWrittenHere, ownVector } from '../protocol/index.ts';
+import { hasRunOut } from './joint-writes.ts';
 
 /** The part of a version that decides whether a peer lacks it. */
 export interface OwedChange {
@@ -33,6 +35,10 @@ export class SkippedChanges {
 
   get changes(): Iterable<OwedChange> {
     return this.#changes.values();
+  }
+
+  get keys(): Iterable<string> {
+    return this.#changes.keys();
   }
 
   /** Reads about `limit` versions at most. Returns how many are left at most. */
@@ -70,7 +76,25 @@ export class SkippedChanges {
       deleted &&
       this.confirmed === undefined &&
       Object.keys(stamp.ctx).every((site) => siteNameOf(site) === name);
-    if (isPrivate || !isWrittenHere(this.#log, version)) this.#changes.delete(key);
-    else this.#changes.set(key, { namespace, revision, dot: stamp.dot, deleted });
+    const dot = isPrivate ? undefined : this.#ownWriteIn(version);
+    if (dot === undefined) this.#changes.delete(key);
+    else this.#changes.set(key, { namespace, revision, dot, deleted });
+  }
+
+  /** The unconfirmed write that a version is, or that a conflict here has merged into it. */
+  #ownWriteIn(version: Version): Dot | undefined {
+    const log = this.#log;
+    const { deleted, key, namespace, revision, settled } = version;
+    if (!settled && !isWrittenHere(log, version)) return undefined;
+    if (isAbsence(version)) return undefined;
+    // Both sites have deleted the key.
+    if (settled && deleted && log.latest(namespace, key, revision - 1)?.deleted) return undefined;
+    // The end of a TTL or a lease counts only if the write that has ended is unconfirmed.
+    const writes = hasRunOut(version)
+      ? Object.fromEntries(version.parents.map((dot) => [dot.site, dot.revision]))
+      : writesIn(version);
+    return Object.entries(ownVector(log))
+      .map(([site, end]) => ({ site, revision: Math.min(end, writes[site] ?? 0) }))
+      .findLast((dot) => dot.revision > (this.confirmed ?? 0));
   }
 }

@@ -20,13 +20,6 @@ export const DEVICES: readonly Mutant[] = fromRows('docs/guide/devices.md', [
     'batch.versions',
   ],
   [
-    'refused-write-stays-on-the-device',
-    'a hub drops a write, but orders no scan that would undo it',
-    ADMIT,
-    'await refuseChanges(site, device, batch, access.readOnly);',
-    '',
-  ],
-  [
     'device-vouches-for-others',
     "a hub believes what a device claims to know of other sites' writes",
     ADMIT,

@@ -69,7 +69,7 @@ export const SYNC: readonly Mutant[] = [
     edits: [
       {
         file: 'src/sync/receiver/version-decider.ts',
-        find: "if (before === 'behind' && !this.#options.isReadOnly) return KNOWN;",
+        find: "if (before === 'behind') return KNOWN;",
         replace: '',
       },
     ],

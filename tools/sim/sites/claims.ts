@@ -27,7 +27,7 @@ export class Claims {
   /** The waits have their own random numbers. */
   readonly #prng: Prng;
   readonly #entries = new WeakSet<object>();
-  readonly #changes: UserChange[] = [];
+  #changes: UserChange[] = [];
   /** For each key, the writes that some site has deleted. */
   readonly #deleted = new Map<string, Record<string, number>>();
   /** By site, peer and namespace: what the peer had before the two first shared that namespace. */
@@ -54,8 +54,7 @@ export class Claims {
         this.#deleted.set(nameOf({ key, namespace }), deleted);
       }
       if (writer === undefined) continue;
-      const readers = new Set<string>();
-      this.#changes.push({ namespace, key, site: writer, entry, ...stamp, isDeletion, readers });
+      this.#changes.push({ namespace, key, site: writer, entry, ...stamp, isDeletion });
     }
   }
 
@@ -68,11 +67,12 @@ export class Claims {
     }
   }
 
-  /** Call it after each write to a further namespace, and after each change of a grant. */
-  noteReaders(isReadOnly: (site: string, namespace: string) => boolean): void {
-    for (const { namespace, readers } of this.#changes) {
-      for (const { name } of this.#sites()) if (isReadOnly(name, namespace)) readers.add(name);
-    }
+  /** Nobody is owed the changes that a device has discarded. */
+  discarded(device: string, namespace: string, hub: SimSite): void {
+    this.#changes = this.#changes.filter(
+      (each) =>
+        each.site !== device || each.namespace !== namespace || hub.holdings.hasApplied(each),
+    );
   }
 
   judge(member: SimMember, { isComplete, site, state, unsent }: SyncPeerStatus): void {
@@ -105,7 +105,7 @@ export class Claims {
     const first = known.flatMap(
       (each) => this.#unshared.get(`${site.name} ${peer.name} ${each}`) ?? [],
     );
-    const missing = this.#lacking(site.holdings, peer.name, first);
+    const missing = this.#lacking(site.holdings, first);
     if (missing.length === 0 || site.name === this.#world.plan.hub) return;
     this.#fail(
       `${member.name} says that its copy of ${peer.name} is complete, but lacks ${textOf(missing)}`,
@@ -263,26 +263,27 @@ export class Claims {
     peer: SimSite,
     changes: readonly UserChange[],
   ): readonly UserChange[] {
-    const missing = this.#lacking(peer.holdings, member.site, changes);
+    const { siteLog } = (peer.leader as SimMember).machine;
+    // A device that may only read returns nothing that its hub has lost, and owes only its own.
+    const mayBeSent = ({ entry, namespace }: UserChange) =>
+      peer.name !== this.#world.plan.hub ||
+      member.entries.includes(entry) ||
+      (grantedBy(siteLog, member.site, [namespace], 'write').length > 0 &&
+        member.heard.get(peer.name)?.readOnly.includes(namespace) === false);
+    const missing = this.#lacking(peer.holdings, changes).filter(mayBeSent);
     if (!member.heard.get(peer.name)?.mayLag) return missing;
     // A change from elsewhere that the peer once had may have come through that peer.
     const wasLost = (change: UserChange) =>
-      peer.formerHoldings.some((each) => this.#lacking(each, member.site, [change]).length === 0);
+      peer.formerHoldings.some((each) => this.#lacking(each, [change]).length === 0);
     const due = missing.filter((change) => change.site === member.site || !wasLost(change));
     if (due.length < missing.length) this.#world.count('excused: a restore without a write yet');
     return due;
   }
 
-  /** A site has a change that it has applied, held or refused, or that a deletion has made void. */
-  #lacking(
-    holdings: Holdings,
-    from: string,
-    changes: readonly UserChange[],
-  ): readonly UserChange[] {
+  /** A site has a change that it has applied or held, or that a deletion has made void. */
+  #lacking(holdings: Holdings, changes: readonly UserChange[]): readonly UserChange[] {
     return changes.filter((change) => {
       if (holdings.hasApplied(change) || holdings.holdsDeadLetterOf(change)) return false;
-      const isRefused = change.readers.has(from) || change.readers.has(change.site);
-      if (isRefused) return false;
       const isVoid = includes(this.#deleted.get(nameOf(change)) ?? {}, change);
       return !isVoid || holdings.showsValueBefore(change);
     });

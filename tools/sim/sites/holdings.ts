@@ -20,8 +20,6 @@ export interface UserChange {
   laterDot?: Dot;
   readonly ctx: Vector;
   readonly isDeletion: boolean;
-  /** The devices that could only read the namespace at some time since the write. */
-  readonly readers: Set<string>;
 }
 
 export class Holdings {
@@ -83,12 +81,13 @@ export function nameOf({ key, namespace }: Pick<Version, 'key' | 'namespace'>): 
   return `${namespace}/${key}`;
 }
 
-/** Those of the namespaces that a hub with this log lets a device read. */
+/** Those of the namespaces that a hub with this log lets a device read, or write. */
 export function grantedBy(
   log: SiteLog,
   device: string,
   namespaces: readonly string[],
+  right: 'read' | 'write' = 'read',
 ): readonly string[] {
   const grants = readMetadata<StoredGrants>(log, `device ${device}`).value?.grants;
-  return namespaces.filter((namespace) => isGranted(grants ?? [], 'read', namespace));
+  return namespaces.filter((namespace) => isGranted(grants ?? [], right, namespace));
 }

@@ -38,12 +38,6 @@ export class SharedNamespaces {
     return this.#rights.get(`${site} ${namespace}`) ?? 'read';
   }
 
-  /** A revoked device goes on treating a namespace as its last grant has said. */
-  isReadOnly(site: string, namespace: string): boolean {
-    const isReplicated = this.#world.extras.get(site)?.includes(namespace) === true;
-    return isReplicated && (this.#rights.get(`${site} ${namespace}`) ?? 'read') === 'read';
-  }
-
   /** Widens or narrows a grant, revokes the spare device, or adds that device again. */
   changeGrants(): void {
     const world = this.#world;
@@ -76,7 +70,7 @@ export class SharedNamespaces {
       });
       const writes = wanted
         ? [metadataWrite(`device ${name}`, { grants })]
-        : ['device', 'from', 'rescan', 'sent'].map(removal);
+        : ['device', 'from', 'sent'].map(removal);
       hub.append({ type: 'write', by: 'devices', writes });
       this.#world.note(hub.name, `grants ${name} ${JSON.stringify(wanted)}`);
     }

@@ -12,10 +12,11 @@ export function changesIn(
   batch: VersionBatch,
   valid: readonly Version[],
 ): readonly Version[] {
-  const { next, page, readOnly = [] } = batch;
-  const versions = next.namespaces
-    .filter((namespace) => !readOnly.includes(namespace))
-    .reduce((left, namespace) => withoutDeletedInRanges(metadata, namespace, left), valid);
+  const { next, page } = batch;
+  const versions = next.namespaces.reduce(
+    (left, namespace) => withoutDeletedInRanges(metadata, namespace, left),
+    valid,
+  );
   if (page === undefined) return versions;
   const versionVector = metadata.trusted(page.versionVector);
   const ranges = page.ranges?.map(([range, known]) => [range, metadata.trusted(known)] as const);

@@ -17,8 +17,6 @@ const MAX_CURSORS = 64;
 export interface CheckpointBasis {
   /** How many forks this site had heard of. Absent for 0. */
   readonly forks?: number;
-  /** How often this device had been restored, if it may only read some namespace. Absent for 0. */
-  readonly splits?: number;
   /** Missing if the peer or this site ran release 0.6 or older. */
   readonly hasLines?: true;
   /** The revision of a device's grants. */
@@ -40,7 +38,7 @@ export interface SyncPeerRecord extends HashedVector, CheckpointBasis {
   /** Earlier cursors, latest first, exponentially thinned out. */
   readonly cursorHistory: readonly LogCursor[];
   readonly origin?: BatchOrigin;
-  /** See `VersionBatch.readOnly`. */
+  /** Set if the peer is this site's hub. See `VersionBatch.readOnly`. */
   readonly readOnly?: readonly string[];
   /** The peer's wall clock at the end of a copy. It is kept while that peer has dead letters. */
   readonly copiedAt?: number;
@@ -53,14 +51,12 @@ export function checkpointOf(
   device?: { mayWrite(namespace: string): boolean },
 ): Checkpoint | undefined {
   if (reached === undefined) return undefined;
-  const { checkpoint, forks = 0, grantedAt, hasLines, skipped, splits = 0 } = reached;
+  const { checkpoint, forks = 0, grantedAt, hasLines, skipped } = reached;
   // A checkpoint from before the news of a fork has copied no namespace.
   if (forks < (now.forks ?? 0)) return { cursor: checkpoint.cursor, namespaces: [] };
   // Release 0.6 has sent no knowledge, and may have left deleted keys behind.
   const isUpgraded = now.hasLines === true && hasLines !== true;
-  // A restore can bring back a write to a read-only key, which the hub's cursor has passed.
-  const isRestored = splits < (now.splits ?? 0);
-  if (!isUpgraded && !isRestored && grantedAt === now.grantedAt) return checkpoint;
+  if (!isUpgraded && grantedAt === now.grantedAt) return checkpoint;
   const { isRescan, ...scanning } = withRescan(checkpoint);
   const hasGap = skipped?.some((namespace) => device?.mayWrite(namespace) ?? true);
   return isRescan && !hasGap ? { ...scanning, isRescan } : scanning;

@@ -15,11 +15,10 @@ const NO_TIME = '0000000000000000';
 
 /**
  * Returns a deletion for each local key that is missing from the batch's page, provided that the
- * sender's version vector covers the key's whole causal context. In a read-only namespace, every
- * missing key is deleted.
+ * sender's version vector covers the key's whole causal context.
  */
 export function inferDeletions(
-  { next, page, readOnly, versions }: VersionBatch,
+  { next, page, versions }: VersionBatch,
   log: SiteLog,
 ): readonly Version[] {
   if (page === undefined) return [];
@@ -33,29 +32,20 @@ export function inferDeletions(
     if (upTo !== undefined && key > upTo) break;
     sent ??= keysIn(namespace, versions);
     if (deleted || sent.has(key)) continue;
-    const isKnown = !deadKeys.has(key) && knowsWithRanges(page.versionVector, ranges, local);
-    if (!isKnown && readOnly?.includes(namespace) !== true) continue;
+    if (deadKeys.has(key) || !knowsWithRanges(page.versionVector, ranges, local)) continue;
     if (same.some(([from, end]) => key > from && key <= end)) continue;
-    const deletion = deletionOf(local, page, next.cursor.site);
-    deletions.push(isKnown ? deletion : withoutPast(deletion));
+    deletions.push(deletionOf(local, page, next.cursor.site));
   }
   return deletions;
 }
 
-/**
- * The sender has never had the key, so its deletion conflicts with the local version. It takes no
- * time from that version either, whose clock may have been wrong.
- */
-function withoutPast(deletion: Version): Version {
-  const { dot } = deletion.stamp;
-  return {
-    ...deletion,
-    parents: [],
-    stamp: { dot, ctx: { [dot.site]: dot.revision }, hlc: NO_TIME },
-  };
+/** A tombstone that stands for no write, so any version of its key replaces it. */
+export function absenceOf(local: Version, site: string): Version {
+  const stamp = { dot: { site, revision: 1 }, ctx: { [site]: 1 }, hlc: NO_TIME };
+  return { ...deletionOf(local, stamp.dot, site), parents: [], stamp };
 }
 
-/** True for the tombstone of a key that a hub never had. No user has deleted anything by it. */
+/** True for the tombstone of a discarded change. No user has deleted anything by it. */
 export function isAbsence({ deleted, parents, stamp }: Version): boolean {
   return deleted && parents.length === 0 && stamp.hlc === NO_TIME;
 }
@@ -69,7 +59,11 @@ function keysIn(namespace: string, versions: readonly Version[]): ReadonlySet<st
  * The deletion is timestamped just after the deleted version. With the current time, it would also
  * win against a key that was recreated elsewhere.
  */
-function deletionOf(local: Version, { revision }: ScanPage, site: string): Version {
+function deletionOf(
+  local: Version,
+  { revision }: Pick<ScanPage, 'revision'>,
+  site: string,
+): Version {
   const { createdAt, key, namespace, stamp, version } = local;
   const dot = { site, revision };
   return {

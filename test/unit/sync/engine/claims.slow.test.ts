@@ -14,13 +14,10 @@ const sizeOf = (site, namespace) => site.machine.siteLog.sizeOf(namespace);
 async function openLaptop(settings = {}) {
   const parts = await openHub();
   const { hub, pass, world } = parts;
-  const warnings = [];
-  const logger = { debug() {}, info() {}, error() {}, warn: (_, text) => warnings.push(text) };
   const open = (machine?) =>
     world.site('ann', {
       namespaces: ['north', 'south'],
       peers: ['hub'],
-      engine: { logger },
       machine,
       settings,
     });
@@ -30,7 +27,15 @@ async function openLaptop(settings = {}) {
   await laptop.keys('north').set('c', 1);
   await pass();
   const grant = (...namespaces) => hub.engine.devices.update('ann', mayWrite(...namespaces));
-  return { ...parts, grant, laptop, open, warnings };
+  /** The laptop works before it hears that it has lost the north. */
+  async function loseNorthAfter(work) {
+    laptop.engine.pause();
+    await work();
+    await grant('south');
+    laptop.engine.resume();
+    await pass();
+  }
+  return { ...parts, grant, laptop, loseNorthAfter, open };
 }
 
 describe('a device that has lost a grant', () => {
@@ -60,14 +65,11 @@ describe('a device that has lost a grant', () => {
     await restored.keys('south').set('new', 1);
     await pass();
     expect(restored.status()).toMatchObject({ state: 'current', unsent: 0 });
-    await restored.keys('north').set('report', 1);
-    await pass();
-    expect(restored.status()).toMatchObject({ state: 'syncing', unsent: 1 });
   });
 
   test('counts the deletion of its own key if it lost the grant under release 0.7', async () => {
-    const { grant, laptop, open, pass, warnings, world } = await openLaptop();
-    await grant('south');
+    const { laptop, loseNorthAfter, open, pass, world } = await openLaptop();
+    await loseNorthAfter(() => laptop.keys('north').delete('c'));
     await laptop.keys('south').set('job', 1);
     await pass();
     await world.value(laptop.engine.close());
@@ -76,84 +78,28 @@ describe('a device that has lost a grant', () => {
     const writes = [{ namespace: '.sync', key: 'sent hub', content }];
     await laptop.proposer.propose({ type: 'write', writes });
     const upgraded = await open(laptop.machine);
-    await upgraded.keys('north').delete('c');
     await pass();
     expect(upgraded.status()).toMatchObject({ state: 'syncing', unsent: 1 });
-    expect(warnings.join()).toContain('keys were deleted');
   });
 
-  test('counts its deletions as unsent until a grant sends them, and warns once', async () => {
-    const { grant, hub, laptop, pass, warnings } = await openLaptop();
-    await grant('south');
-    await pass();
-    for (const key of ['a', 'c']) {
-      await laptop.keys('north').delete(key);
-      await pass();
-    }
+  test('counts its deletions as unsent until a grant sends them', async () => {
+    const { grant, hub, laptop, loseNorthAfter, pass, world } = await openLaptop();
+    await loseNorthAfter(() =>
+      Promise.all(['a', 'c'].map((key) => laptop.keys('north').delete(key))),
+    );
     expect(laptop.status()).toMatchObject({ state: 'syncing', unsent: 2 });
-    expect(warnings.filter((text) => text.includes('keys were deleted'))).toHaveLength(1);
+    await expect(world.value(laptop.engine.waitFor('hub'))).rejects.toThrow('"north" stay here');
     await grant('north', 'south');
     await pass();
     expect(laptop.status()).toMatchObject({ state: 'current', unsent: 0 });
     expect(sizeOf(hub, 'north')).toBe(1);
   });
 
-  test.each(['waitFor', 'waitForAll'])(
-    '%s includes a deletion whose grant has just come back, and still resolves offline',
-    async (method) => {
-      const { grant, hub, laptop, pass, world } = await openLaptop();
-      const { engine } = laptop;
-      const wait = () =>
-        world.value(method === 'waitFor' ? engine.waitFor('hub') : engine.waitForAll());
-      await grant('south');
-      await pass();
-      world.lines.cut('hub');
-      await laptop.keys('north').delete('a');
-      await wait();
-      await grant('north', 'south');
-      world.lines.heal();
-      await wait();
-      expect(sizeOf(hub, 'north')).toBe(2);
-    },
-  );
-
-  test('a wait asks for the grants again if its first request fails', async () => {
-    const { grant, hub, laptop, pass, world } = await openLaptop();
-    await grant('south');
-    await pass();
-    world.lines.cut('hub');
-    await grant('north', 'south');
-    await laptop.keys('north').delete('a');
-    world.clock.after(50, () => world.lines.heal());
-    await world.value(laptop.engine.waitFor('hub'));
-    expect(sizeOf(hub, 'north')).toBe(2);
-  });
-
-  test("a follower's wait asks for the grants once it has applied the deletion", async () => {
-    const { hub, pass, world } = await openHub();
-    await hub.engine.devices.add('ann', mayWrite('shop'));
-    await hub.keys('shop').set('a', 1);
-    const ann = await SiteCluster.open(world, 'ann');
-    onTestFinished(() => world.value(ann.close()));
-    await world.value(Promise.all(ann.ids.map((id) => ann.startEngine(id, 'hub', ['hub']))));
-    const follower = ann.engines.get(ann.ids.find((id) => id !== ann.leader));
-    await pass();
-    await hub.engine.devices.update('ann', mayWrite('south'));
-    await pass();
-    await world.value(follower.waitFor('hub'));
-    world.lines.onResponse = ({ bytes }) =>
-      new Promise((resolve) => world.clock.after(40, () => resolve(bytes)));
-    await hub.engine.devices.update('ann', mayWrite('shop'));
-    const deleted = ann.keys(ann.leader).delete('a');
-    const seen = deleted.then(() => follower.waitFor('hub')).then(() => sizeOf(hub, 'shop'));
-    expect(await world.value(seen)).toBe(0);
-  });
-
   test('still counts those deletions after a purge of their tombstones and a restart', async () => {
-    const { grant, laptop, open, pass, world } = await openLaptop({ keepRevisions: 20 });
-    await grant('south');
-    await pass();
-    for (const key of ['a', 'c']) await laptop.keys('north').delete(key);
+    const { laptop, loseNorthAfter, open, pass, world } = await openLaptop({ keepRevisions: 20 });
+    await loseNorthAfter(() =>
+      Promise.all(['a', 'c'].map((key) => laptop.keys('north').delete(key))),
+    );
     for (let round = 0; round < 6; round++) {
       for (let at = 0; at < 10; at++) await laptop.keys('south').set('job', at);
       await world.value(compactHistory(laptop.keys().proposer));
@@ -163,9 +109,8 @@ describe('a device that has lost a grant', () => {
     await world.value(laptop.engine.close());
     const restarted = await open(laptop.machine);
     expect(restarted.status().unsent).toBe(2);
-    await restarted.keys('north').delete('b');
     await pass();
-    expect(restarted.status()).toMatchObject({ state: 'syncing', unsent: 3 });
+    expect(restarted.status()).toMatchObject({ state: 'syncing', unsent: 2 });
   });
 
   test('counts the deletion of its own key after a power cut, with a second peer', async () => {
@@ -201,11 +146,11 @@ describe('a device that has lost a grant', () => {
   });
 
   test('counts all of more undelivered keys than one turn reads, at once', async () => {
-    const { grant, laptop, open, pass, world } = await openLaptop({ keepRevisions: 1000 });
-    await grant('south');
-    await pass();
+    const { laptop, loseNorthAfter, open, pass, world } = await openLaptop({ keepRevisions: 1000 });
     const keys = laptop.keys('north');
-    await Promise.all(Array.from({ length: 31_000 }, (_, at) => keys.set(`${at}`, at)));
+    await loseNorthAfter(() =>
+      Promise.all(Array.from({ length: 31_000 }, (_, at) => keys.set(`${at}`, at))),
+    );
     await laptop.keys('south').set('job', 1);
     await pass(60_000);
     await world.value(laptop.engine.close());
@@ -231,10 +176,8 @@ describe('a device that has lost a grant', () => {
 
 describe('a new grant', () => {
   test('leaves unsent above 0 until the hub has the earlier writes', async () => {
-    const { grant, hub, laptop, pass } = await openLaptop();
-    await grant('south');
-    await pass();
-    await laptop.keys('north').set('report', 1);
+    const { grant, hub, laptop, loseNorthAfter, pass } = await openLaptop();
+    await loseNorthAfter(() => laptop.keys('north').set('report', 1));
     await laptop.keys('south').set('job', 1);
     await pass();
     const lies = [];

@@ -6,17 +6,22 @@ function expireKeys(world, { machine, machineVersion, term }) {
   machine.tick({ index: 0, term, timeMs: world.clock.wallMs(), machineVersion, random: () => 0 });
 }
 
-test('a read-only key returns after a local write of it has expired offline', async () => {
+test('an unsent write that has expired counts until it is discarded', async () => {
   const { hub, openTill, pass, world } = await openHub();
   await hub.keys('prices').set('tea', 3);
+  await hub.engine.devices.update('till', { grants: [{ may: 'write', namespaces: ['*'] }] });
   const till = await openTill();
   await pass();
   till.engine.pause();
   await till.keys('prices').set('tea', 0, { ttlMs: 1000 });
+  await hub.engine.devices.update('till', { grants: GRANTS });
   await pass();
   expireKeys(world, till);
   expect(till.get('tea', 'prices')).toBeUndefined();
   till.engine.resume();
+  await pass();
+  expect(till.status()).toMatchObject({ state: 'syncing', unsent: 1 });
+  await world.value(till.engine.discardUnsent('prices'));
   await pass();
   expect(till.get('tea', 'prices')).toBe(3);
 });
@@ -28,13 +33,13 @@ test("a device's key expires everywhere after its grant was narrowed", async () 
   await till.keys().set('order', 1);
   await pass();
   await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
-  await till.keys().set('order', 2, { ttlMs: 1 });
   await pass();
   expireKeys(world, till);
   await pass();
   for (const site of [hub, till]) {
     expect([site.get('session'), site.get('order')]).toEqual([undefined, 1]);
   }
+  expect(till.status().state).toBe('current');
   await pass(70_000);
   for (const site of [hub, till]) {
     await site.proposer.propose({ type: 'compact', revision: site.machine.revision });

@@ -5,87 +5,24 @@ import { loadChecksum } from '../../../../src/lib/checksum.ts';
 import { MessageCodec } from '../../../../src/sync/codec/message-codec.ts';
 import { GRANTS, NAMESPACES, openHub } from '../../../support/sync/open-hub.ts';
 
-async function refusalsAt(site, namespace) {
-  const records = [];
-  const { conflicts } = site.receivers.find((each) => each.namespace === namespace);
-  for await (const { by, conflict } of conflicts.list())
-    records.push([by, conflict.key, conflict.target.content]);
-  return records.sort();
-}
-
-test('refused changes are undone and recorded, and the device stays complete', async () => {
-  const { hub, openTill, pass, warnings } = await openHub();
-  for (const key of ['coffee', 'tea']) await hub.keys('prices').set(key, 3);
-  const till = await openTill();
-  await pass();
-  const before = till.text();
-  const seen = [];
-  till.engine.on('status', ({ isComplete, state }) =>
-    seen.push(isComplete && (state !== 'current' || till.text() === before)),
-  );
-  await till.keys('prices').set('tea', 0);
-  await till.keys('prices').delete('coffee');
-  await till.keys('prices').set('gift', 1);
-  await pass();
-  expect([till.text(), till.status().state, new Set(seen)]).toEqual([
-    before,
-    'current',
-    new Set([true]),
-  ]);
-  expect(await refusalsAt(till, 'prices')).toEqual([
-    ['refusal', 'coffee', undefined],
-    ['refusal', 'gift', 1],
-    ['refusal', 'tea', 0],
-  ]);
-  expect(warnings.join()).toContain('may only read');
-});
-
-test('a narrowed grant refuses the writes that a device has made offline', async () => {
-  const { hub, openTill, pass } = await openHub();
-  const till = await openTill();
-  await till.keys().set('early', 1);
-  await pass();
-  till.engine.pause();
-  await till.keys().set('late', 2);
-  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['shop'] }] });
-  await hub.keys('prices').set('secret', 1);
-  till.engine.resume();
-  await pass();
-  for (const site of [hub, till])
-    expect([site.get('early'), site.get('late')]).toEqual([1, undefined]);
-  expect(await refusalsAt(till, 'shop')).toEqual([['refusal', 'late', 2]]);
-  expect([till.get('secret', 'prices'), till.status().namespacesOnlyHere]).toEqual([
-    undefined,
-    ['prices'],
-  ]);
-});
-
-test('an undone write deletes nothing once the grant is widened', async () => {
+test('a discarded write deletes nothing once the grant is widened', async () => {
   const { hub, openTill, pass, world } = await openHub();
   const grants = [{ may: 'write', namespaces: ['*'] }];
   await hub.engine.devices.add('manager', { grants });
   const manager = await world.site('manager', { namespaces: NAMESPACES, peers: ['hub'] });
   manager.engine.pause();
   await manager.keys('prices').set('new', 1);
-  const till = await openTill();
-  await pass();
+  const till = await openTill({ peers: [] });
   await till.keys('prices').set('new', 2);
+  till.engine.addPeer({ site: 'hub', addresses: ['hub'] });
+  await pass();
+  await world.value(till.engine.discardUnsent('prices'));
   await pass();
   await hub.engine.devices.update('till', { grants });
   await pass();
   manager.engine.resume();
   await pass();
   expect([hub, manager, till].map((site) => site.get('new', 'prices'))).toEqual([1, 1, 1]);
-});
-
-test('more refused keys than the conflict store holds are all undone', async () => {
-  const { openTill, pass } = await openHub();
-  const till = await openTill({ receiver: { maxConflicts: 4 } });
-  for (const key of 'abcdef') {
-    await till.keys('prices').set(key, 1);
-    await pass();
-  }
-  expect(till.text()).toBe('');
 });
 
 test('a revoked device gets nothing more, not even as a reader', async () => {
@@ -104,8 +41,9 @@ test('a revoked device gets nothing more, not even as a reader', async () => {
 
 test('an order outside all grants counts as unsent, and prevents a last sync', async () => {
   const { openTill, pass } = await openHub();
-  const till = await openTill({ namespaces: ['shop', 'typo'] });
+  const till = await openTill({ namespaces: ['shop', 'typo'], peers: [] });
   await till.keys('typo').set('order', 1);
+  till.engine.addPeer({ site: 'hub', addresses: ['hub'] });
   await till.keys().set('order', 1);
   await pass();
   expect(till.status()).toMatchObject({ state: 'syncing', unsent: 1, lastSyncedAt: 0 });
@@ -131,7 +69,7 @@ test('a write that is dated ahead stays held once its device is revoked', async 
   await add();
 });
 
-test('a held write returns to the device that has undone it under a narrowed grant', async () => {
+test('a held write stays on the device under a narrowed grant', async () => {
   const { hub, openTill, pass } = await openHub();
   const till = await openTill();
   till.skewMs = hub.machine.settings.maxClockAheadMs + 10_000;
@@ -250,21 +188,16 @@ test("compacting removes the name of a device's deleted key at once", async () =
   }
 });
 
-test('a hub warns once of a missing grant, and once of a loss that all devices have', async () => {
-  const { hub, openTill, pass, start, warnings, world } = await openHub();
+test('a hub warns once of a missing grant', async () => {
+  const { hub, openTill, pass, warnings, world } = await openHub();
   const count = (text) => warnings.filter((each) => each.includes(text)).length;
   await hub.engine.devices.add('other', { grants: GRANTS });
   await world.site('other', { namespaces: [...NAMESPACES, 'notes'], peers: ['hub'] });
   await openTill();
   await pass();
-  const image = await hub.image();
   await hub.keys('prices').set('tea', 3);
   await pass();
   expect(count('was not granted')).toBe(1);
-  await world.value(hub.engine.close());
-  await start(image);
-  await pass(70_000);
-  expect(count('lost in a restore')).toBe(1);
 });
 
 test('a key that a device has only as a dead letter does not count as deleted', async () => {
@@ -283,8 +216,8 @@ test('a key that a device has only as a dead letter does not count as deleted', 
   expect(restored.get('order')).toBe(1);
 });
 
-test('a restored hub gets its orders back, and its lost prices become records', async () => {
-  const { hub, openTill, pass, start, warnings, world } = await openHub();
+test('a restored hub gets its orders back, and its lost prices stay on the devices', async () => {
+  const { hub, openTill, pass, start, world } = await openHub();
   await hub.keys('prices').set('tea', 3);
   const till = await openTill();
   await pass();
@@ -297,11 +230,12 @@ test('a restored hub gets its orders back, and its lost prices become records', 
   const restored = await start(image);
   till.engine.resume();
   await pass(10_000);
-  for (const site of [restored, till]) {
-    expect([site.get('tea', 'prices'), site.get('note'), site.get('order')]).toEqual([3, 1, 1]);
-  }
-  expect(await refusalsAt(till, 'prices')).toEqual([['refusal', 'tea', 4]]);
-  expect(warnings.join()).toContain('lost in a restore');
+  for (const site of [restored, till])
+    expect([site.get('note'), site.get('order')]).toEqual([1, 1]);
+  expect([restored, till].map((site) => site.get('tea', 'prices'))).toEqual([3, 4]);
+  await restored.keys('prices').set('tea', 5);
+  await pass();
+  expect([till.get('tea', 'prices'), till.status().state]).toEqual([5, 'current']);
 });
 
 test('the status shows the first copy, and survives a start without a network', async () => {

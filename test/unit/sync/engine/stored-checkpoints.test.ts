@@ -63,8 +63,11 @@ test('a hub stores the checkpoint after a write that it has refused', async () =
   const till = await openTill();
   await till.keys().set('order', 1);
   await pass();
-  const { revision } = await till.keys('prices').set('tea', 0);
+  till.engine.pause();
+  const { revision } = await till.keys().set('late', 0);
+  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
+  till.engine.resume();
   await pass();
-  expect(till.get('tea', 'prices')).toBeUndefined();
+  expect(hub.get('late')).toBeUndefined();
   expect(storedCursor(hub, 'till')).toBeGreaterThanOrEqual(revision);
 });

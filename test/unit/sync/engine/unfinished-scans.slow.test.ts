@@ -88,15 +88,17 @@ test.each([
 
 test('a scan after a widened grant vouches for no write that it has yet to bring', async () => {
   const { hub, pass, world } = await openHub();
-  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
-  // Without pulls, the till does not undo its refused writes.
   const { till, writeKeys } = await openSlowTill(world, []);
   await world.value(till.engine.start());
   await pass();
+  till.engine.pause();
   await writeKeys();
+  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
+  till.engine.resume();
   await pass();
   expect(keysAt(hub)).toEqual([]);
   await hub.engine.devices.update('till', { grants: GRANTS });
+  await world.clock.until(() => till.engine.mayWrite('shop'), 30_000);
   await till.keys().set('z', 1);
   await pass(30_000);
   expect(keysAt(hub)).toEqual([...'abcdefghz']);

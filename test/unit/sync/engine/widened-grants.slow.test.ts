@@ -1,6 +1,8 @@
 // A device calls a member of its hub that is cut off, and has not heard of a wider grant.
 import { SyncEngine, VersionReceiver } from 'coxswain/sync';
 import { expect, onTestFinished, test } from 'vitest';
+import { loadChecksum } from '../../../../src/lib/checksum.ts';
+import { MessageCodec } from '../../../../src/sync/codec/message-codec.ts';
 import { SiteCluster } from '../../../support/sync/site-cluster.ts';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
@@ -51,65 +53,36 @@ async function openReader() {
   return { follower, grant, hub, keys: hub.keys(leader), resumeAndRead, till, widenUnseen, world };
 }
 
-test("that member's older version of a key undoes no allowed write", async () => {
-  const { keys, resumeAndRead, till, widenUnseen, world } = await openReader();
-  await world.value(keys.set('tea', 'old'));
-  await widenUnseen();
-  await till.keys().set('tea', 'new');
-  expect(await resumeAndRead()).toEqual(['new', 'new']);
-});
-
-test("that member's scan undoes no allowed write", async () => {
-  const { grant, resumeAndRead, till, widenUnseen } = await openReader();
+test("that member's scan undoes no write under the wider grant", async () => {
+  const { follower, grant, hub, resumeAndRead, till, widenUnseen, world } = await openReader();
   // Any change of the grants causes a scan.
   await grant('read', 'shop', 'other');
   await widenUnseen();
+  world.lines.cut(`hub/${follower}`);
+  await resumeAndRead();
+  till.engine.pause();
   await till.keys().set('tea', 'new');
+  world.lines.heal();
+  world.lines.cut(`hub/${hub.leader}`);
+  expect((await resumeAndRead())[0]).toBe('new');
+  world.lines.heal();
   expect(await resumeAndRead()).toEqual(['new', 'new']);
 });
 
-test('that scan undoes no allowed write that is made while its page travels', async () => {
-  const { grant, resumeAndRead, till, widenUnseen, world } = await openReader();
-  await grant('read', 'shop', 'other');
-  await widenUnseen();
-  world.lines.onResponse = async ({ bytes }) => {
-    const isFirstPage = Buffer.from(bytes).includes('page') && till.latest('tea') === undefined;
-    if (isFirstPage) await till.keys().set('tea', 'new');
-    return bytes;
-  };
-  expect(await resumeAndRead()).toEqual(['new', 'new']);
-});
-
-test('a hub without a leader still serves a device that has no write to undo', async () => {
+test.each([
+  [undefined, 'old'],
+  [true, undefined],
+])('a hub without a leader gets a pull with isLinearizable: %s', async (isLinearizable, value) => {
   const { hub, keys, till, world } = await openReader();
   await world.value(keys.set('tea', 'old'));
   await world.clock.advance(1000);
   for (const id of hub.ids) hub.isolate(id);
   await world.clock.advance(10_000);
+  // A device of release 0.8 sets it before it undoes a write.
+  const codec = new MessageCodec(await loadChecksum());
+  world.lines.onRequest = ({ bytes }) =>
+    codec.encode({ ...codec.decodeRequest(bytes), isLinearizable });
   till.engine.resume();
   await world.clock.advance(1000);
-  expect(till.get('tea')).toBe('old');
-});
-
-test('a refused write is undone once a member with a leader answers', async () => {
-  const { follower, hub, keys, resumeAndRead, till, world } = await openReader();
-  await world.value(keys.set('tea', 'old'));
-  await world.clock.advance(1000);
-  hub.isolate(follower);
-  await till.keys().set('tea', 'new');
-  expect(await resumeAndRead()).toEqual(['old', 'old']);
-});
-
-test('that scan does not bring back a key whose allowed write has expired', async () => {
-  const { grant, keys, resumeAndRead, till, widenUnseen, world } = await openReader();
-  await world.value(keys.set('tea', 'old'));
-  await resumeAndRead();
-  till.engine.pause();
-  await grant('read', 'shop', 'other');
-  await widenUnseen();
-  await till.keys().set('tea', 'new', { ttlMs: 1000 });
-  await world.clock.advance(5000);
-  const { machine, machineVersion, term } = till;
-  machine.tick({ index: 0, term, timeMs: world.clock.wallMs(), machineVersion, random: () => 0 });
-  expect(await resumeAndRead()).toEqual([undefined, undefined]);
+  expect(till.get('tea')).toBe(value);
 });

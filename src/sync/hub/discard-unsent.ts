@@ -1,0 +1,130 @@
+// Gives up a device's changes that cannot be sent. Each key becomes an absence, which deletes
+// nothing at any other site, and a scan then brings the hub's version back.
+import type { Write } from '../../kv/index.ts';
+import { invalidArgument } from '../../lib/error-helpers.ts';
+import type { SiteLog, Version } from '../../versions/index.ts';
+import type { PeerLink } from '../client/peer-link.ts';
+import { metadataWrite } from '../common/metadata-keys.ts';
+import { confirmedBy, keyOfStatus, storedStatus } from '../peers/stored-status.ts';
+import {
+  absenceOf,
+  encodeRecord,
+  isWrittenHere,
+  keyOfPeer,
+  lineageFieldFor,
+  METADATA_NAMESPACE,
+  withRescan,
+} from '../protocol/index.ts';
+import type { LocalSite } from '../site/local-site.ts';
+import { jointWritesAfter } from '../status/joint-writes.ts';
+
+const KEYS_PER_COMMAND = 200;
+
+/** Returns the number of keys. */
+export async function discardUnsent(
+  site: LocalSite,
+  links: readonly PeerLink[],
+  namespace: string,
+): Promise<number> {
+  await site.refresh();
+  const hubs = links.filter(({ unsent }) => unsent.unsendable().includes(namespace));
+  if (hubs.length === 0) {
+    throw invalidArgument(
+      `discardUnsent: no hub refuses the changes in ${JSON.stringify(namespace)}; accepted: a ` +
+        'namespace that this device may not write, or no longer replicates',
+    );
+  }
+  let count = 0;
+  for (const link of hubs) {
+    count += await link.peer.inTurn(() => discardFor(site, link, namespace));
+    link.restart();
+  }
+  return count;
+}
+
+async function discardFor(site: LocalSite, link: PeerLink, namespace: string): Promise<number> {
+  await site.refresh();
+  const { log, metadata } = site;
+  const keys = link.unsent.keysIn(namespace);
+  // Until the last of `keys` is gone, the other parts of its transactions are held back.
+  const recount = withOnlyPurged(log, link, namespace);
+  const all = [
+    ...(keys.length > 0 ? withoutOtherParts(site, link, namespace) : []),
+    ...keys.flatMap((key) => log.latest(namespace, key) ?? []).map((each) => removal(log, each)),
+  ];
+  const seen = new Map(all.map((each) => [each, log.latest(each.namespace, each.key)]));
+  // The application may write such a key meanwhile. A received version has a condition of its own.
+  const unchanged = (write: Write) => {
+    const { deleted, key, namespace, revision } = seen.get(write) ?? {};
+    if (write.received || key === undefined || namespace === undefined) return [];
+    return { namespace, key, revision: deleted ? 0 : (revision ?? 0) };
+  };
+  for (let at = 0; at < all.length; at += KEYS_PER_COMMAND) {
+    const writes = [...all.slice(at, at + KEYS_PER_COMMAND), ...recount];
+    const { record, revision } = metadata.recordOf(link.peer.site);
+    const name = { namespace: METADATA_NAMESPACE, key: keyOfPeer(link.peer.site) };
+    if (record !== undefined) {
+      const content = encodeRecord({ ...record, checkpoint: withRescan(record.checkpoint) });
+      writes.push({ ...name, content, contentType: 'application/json' });
+    }
+    const conditions = [{ ...name, revision }, ...writes.flatMap(unchanged)];
+    await site.propose({
+      type: 'write',
+      by: 'discard',
+      writes,
+      conditions,
+      ...lineageFieldFor(log),
+    });
+    await site.refresh();
+  }
+  if (all.length > 0) {
+    const fields = { peer: link.peer.site, namespace, count: all.length, notice: true };
+    site.logger.info(fields, 'unsent changes were discarded');
+  }
+  return all.length;
+}
+
+/** A deletion whose tombstone is gone cannot be discarded, so the stored status still counts it. */
+function withOnlyPurged(log: SiteLog, { peer, unsent }: PeerLink, namespace: string): Write[] {
+  const stored = storedStatus(log, peer.site);
+  if (!stored.deleted?.some(([name]) => name === namespace)) return [];
+  const purged = unsent.waiting().get(namespace)?.purged ?? 0;
+  const deleted = stored.deleted.map((each) =>
+    each[0] === namespace ? [namespace, each[1], purged, 0] : each,
+  );
+  return [metadataWrite(keyOfStatus(peer.site), { ...stored, deleted })];
+}
+
+function removal({ site }: SiteLog, local: Version): Write {
+  const { key, namespace, revision: seen } = local;
+  const version = absenceOf(local, site);
+  return { namespace, key, received: { version, take: 'source', seen, replaces: true } };
+}
+
+/**
+ * Takes back what the same transactions have written to other namespaces. A later write to such a
+ * key stays, and an earlier one that is still unsent returns.
+ */
+function withoutOtherParts(site: LocalSite, { peer }: PeerLink, denied: string): readonly Write[] {
+  const { log, metadata } = site;
+  const confirmed = confirmedBy(metadata, peer);
+  const isUnsent = ({ namespace, revision }: Version) => revision > (confirmed.get(namespace) ?? 0);
+  const isShared = ({ namespace }: Version) =>
+    namespace !== denied &&
+    metadata.namespaces.includes(namespace) &&
+    !peer.unshared.includes(namespace);
+  const parts = [...jointWritesAfter(log, confirmed.get(denied) ?? 0)]
+    .filter((versions) => versions.some(({ namespace }) => namespace === denied))
+    .flatMap((versions) => versions.filter((each) => isShared(each) && isUnsent(each)));
+  const revisions = new Set(parts.map(({ revision }) => revision));
+  return parts.flatMap((part): Write | [] => {
+    const { key, namespace } = part;
+    if (log.latest(namespace, key)?.revision !== part.revision) return [];
+    let before: Version | undefined = part;
+    while (before && revisions.has(before.revision))
+      before = log.latest(namespace, key, before.revision - 1);
+    if (!before || !isUnsent(before) || !isWrittenHere(log, before)) return removal(log, part);
+    if (before.deleted) return { namespace, key, delete: true, ifExists: true };
+    return { namespace, key, rollbackTo: before.version };
+  });
+}

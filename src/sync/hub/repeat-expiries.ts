@@ -1,0 +1,43 @@
+// Expires a device's keys in the namespaces that the device may now only read.
+import { EXPIRY, hasTtl, isExpiry } from '../../kv/internal.ts';
+import { siteNameOf } from '../../versions/index.ts';
+import { isSameDot } from '../../versions/internal.ts';
+import type { DeviceSession } from '../peers/device-session.ts';
+import {
+  lineageFieldFor,
+  METADATA_NAMESPACE,
+  type SiteHeader,
+  type VersionBatch,
+} from '../protocol/index.ts';
+import type { LocalSite } from '../site/local-site.ts';
+
+const EXPIRIES_PER_COMMAND = 200;
+
+/** Only its writer expires a key. If that device may no longer write, the hub deletes the key. */
+export async function repeatExpiries(
+  site: LocalSite,
+  device: DeviceSession,
+  { versions }: VersionBatch,
+  { grantedAt, readOnly }: NonNullable<SiteHeader['access']>,
+): Promise<void> {
+  const expired = versions.filter(isExpiry).flatMap(({ key, namespace, parents }) => {
+    const local = readOnly.includes(namespace) ? site.log.latest(namespace, key) : undefined;
+    if (local === undefined || !hasTtl(local)) return [];
+    const { dot } = local.stamp;
+    const isOwn = siteNameOf(dot.site) === device.site;
+    const isCurrent = parents.some((each) => isSameDot(each, dot));
+    return isOwn && isCurrent ? { namespace, key, revision: local.revision } : [];
+  });
+  // This member may not have heard of a revocation yet.
+  const granted = { namespace: METADATA_NAMESPACE, key: device.grantsKey, revision: grantedAt };
+  for (let at = 0; at < expired.length; at += EXPIRIES_PER_COMMAND) {
+    const keys = expired.slice(at, at + EXPIRIES_PER_COMMAND);
+    await site.propose({
+      type: 'write',
+      ...EXPIRY,
+      ...lineageFieldFor(site.log),
+      writes: keys.map(({ key, namespace }) => ({ namespace, key, delete: true })),
+      conditions: [...keys, granted],
+    });
+  }
+}

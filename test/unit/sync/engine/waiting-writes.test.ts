@@ -1,0 +1,187 @@
+// A device refuses a write outside its grants, and keeps one that it has confirmed before it knew.
+import { proposeWrites } from 'coxswain/kv';
+import { expect, test } from 'vitest';
+import { openHub } from '../../../support/sync/open-hub.ts';
+
+const DENIED = { code: 'ERR_ACCESS_DENIED', outcome: 'not-applied' };
+const ALL = ['drafts', 'notes', 'submitted'];
+
+async function openLaptop() {
+  const parts = await openHub();
+  const { hub, pass, world } = parts;
+  const grantsOf = (write, read = []) => ({
+    grants: [
+      { may: 'write', namespaces: write },
+      { may: 'read', namespaces: read },
+    ].filter(({ namespaces }) => namespaces.length > 0),
+  });
+  await hub.engine.devices.add('ann', grantsOf(ALL));
+  await hub.keys('submitted').set('old', 1);
+  const open = (options) => world.site('ann', { namespaces: ALL, peers: ['hub'], ...options });
+  const laptop = await open();
+  await laptop.keys('drafts').set('17', 'leak');
+  await pass();
+  async function grant(write, read?) {
+    await hub.engine.devices.update('ann', grantsOf(write, read));
+    await pass();
+  }
+  /** The laptop works offline, while `submitted` becomes read-only or is withdrawn. */
+  async function narrowAfter(work, read = ['submitted']) {
+    laptop.engine.pause();
+    await work();
+    await grant(['drafts', 'notes'], read);
+    laptop.engine.resume();
+    await pass();
+  }
+  async function restart(site, options = {}) {
+    const machine = await site.image();
+    await world.value(site.engine.close());
+    return open({ machine, ...options });
+  }
+  const submit = () =>
+    proposeWrites(laptop.proposer, {
+      writes: [
+        { namespace: 'submitted', key: '17', content: Buffer.from('"leak"') },
+        { namespace: 'drafts', key: '17', delete: true },
+      ],
+    });
+  return { ...parts, grant, laptop, narrowAfter, restart, submit };
+}
+
+test.each([[['submitted']], [[]]])('a write is refused if it may read only %j', async (read) => {
+  const { grant, laptop, restart, submit, world } = await openLaptop();
+  await grant(['drafts', 'notes'], read);
+  await expect(submit()).rejects.toMatchObject(DENIED);
+  expect(laptop.get('17', 'drafts')).toBe('leak');
+  world.lines.cut('hub');
+  const offline = await restart(laptop);
+  await expect(offline.keys('submitted').delete('old')).rejects.toMatchObject(DENIED);
+  await offline.keys('local').set('draft', 1);
+  const answers = [...ALL, 'local'].map((each) => offline.engine.mayWrite(each));
+  expect(answers).toEqual([true, true, false, true]);
+  world.lines.heal();
+  offline.engine.resume();
+  await grant(ALL);
+  await offline.keys('submitted').delete('old');
+});
+
+test('an earlier write waits for a grant, while other namespaces sync', async () => {
+  const { grant, hub, laptop, narrowAfter, pass, restart, warnings } = await openLaptop();
+  await laptop.keys('submitted').set('sent', 1);
+  await pass(100);
+  await narrowAfter(async () => {
+    await laptop.keys('submitted').set('new', 1);
+    await laptop.keys('submitted').delete('old');
+    await laptop.keys('notes').set('note', 1);
+  });
+  const again = await restart(laptop);
+  await hub.keys('submitted').set('other', 1);
+  await pass();
+  const reason = expect.stringContaining('"submitted" stay here');
+  expect(again.status()).toMatchObject({ state: 'syncing', unsent: 2, reason });
+  const keysAt = (site) => ['new', 'old', 'other'].map((key) => site.get(key, 'submitted'));
+  expect([keysAt(again), keysAt(hub)]).toEqual([
+    [1, undefined, 1],
+    [undefined, 1, 1],
+  ]);
+  expect(hub.get('note', 'notes')).toBe(1);
+  expect(warnings.filter((text) => text.includes('may only read'))).toHaveLength(1);
+  await grant(ALL);
+  expect([keysAt(hub), again.status().state]).toEqual([[1, undefined, 1], 'current']);
+});
+
+test('a write that has arrived does not count, although its acknowledgement was lost', async () => {
+  const { grant, hub, laptop, pass, world } = await openLaptop();
+  world.lines.onResponse = ({ bytes }) => {
+    if (hub.get('new', 'submitted')) laptop.engine.pause();
+    return bytes;
+  };
+  await laptop.keys('submitted').set('new', 1);
+  await pass();
+  expect(laptop.status().unsent).toBe(1);
+  world.lines.onResponse = ({ bytes }) => bytes;
+  await grant(['drafts'], ['submitted']);
+  laptop.engine.resume();
+  await pass();
+  expect(laptop.status()).toMatchObject({ state: 'current', unsent: 0 });
+});
+
+test.each([[['submitted']], [[]]])('a discard deletes nothing at the hub: %j', async (read) => {
+  const { grant, hub, laptop, narrowAfter, pass, world } = await openLaptop();
+  await narrowAfter(async () => {
+    await laptop.keys('submitted').set('new', 1);
+    await laptop.keys('submitted').delete('old');
+  }, read);
+  await expect(laptop.engine.discardUnsent('notes')).rejects.toThrow('no hub refuses');
+  expect(await world.value(laptop.engine.discardUnsent('submitted'))).toBe(2);
+  await pass();
+  expect(laptop.status()).toMatchObject({ state: 'current', unsent: 0 });
+  expect(laptop.get('old', 'submitted')).toBe(read.length > 0 ? 1 : undefined);
+  await grant(ALL);
+  for (const site of [hub, laptop])
+    expect(['new', 'old'].map((key) => site.get(key, 'submitted'))).toEqual([undefined, 1]);
+});
+
+test.each([[['submitted']], [[]]])('a transaction waits as a whole: %j', async (read) => {
+  const { grant, hub, laptop, narrowAfter, pass, restart, submit } = await openLaptop();
+  await narrowAfter(submit, read);
+  const again = await restart(laptop);
+  await again.keys('notes').set('note', 1);
+  await pass();
+  const report = () => ['drafts', 'submitted'].map((namespace) => hub.get('17', namespace));
+  expect([report(), hub.get('note', 'notes')]).toEqual([['leak', undefined], 1]);
+  const reason = expect.stringContaining('"drafts" stay here, because a transaction');
+  expect(again.status()).toMatchObject({ state: 'syncing', unsent: 2, reason });
+  await grant(ALL);
+  expect([report(), again.status().state]).toEqual([[undefined, 'leak'], 'current']);
+});
+
+test.each(['leak', 'edited'])('a transaction is discarded as a whole: %s', async (draft) => {
+  const { hub, laptop, narrowAfter, pass, submit, world } = await openLaptop();
+  await narrowAfter(async () => {
+    if (draft === 'edited') await laptop.keys('drafts').set('17', draft);
+    await submit();
+    await laptop.keys('drafts').set('18', 'later');
+  });
+  await world.value(laptop.engine.discardUnsent('submitted'));
+  await pass();
+  for (const site of [hub, laptop]) {
+    const found = [site.get('17', 'drafts'), site.get('18', 'drafts'), site.get('17', 'submitted')];
+    expect(found).toEqual([draft, 'later', undefined]);
+  }
+  expect(laptop.status().state).toBe('current');
+});
+
+test('a change is owed in a namespace that is no longer replicated', async () => {
+  const { hub, laptop, pass, restart } = await openLaptop();
+  laptop.engine.pause();
+  await laptop.keys('notes').set('note', 1);
+  const shorter = await restart(laptop, { namespaces: ['submitted'] });
+  await pass();
+  const reason = expect.stringContaining('in "notes" stay here, because this device no longer');
+  expect(shorter.status()).toMatchObject({ state: 'syncing', unsent: 1, reason });
+  const longer = await restart(shorter);
+  await pass();
+  expect([hub.get('note', 'notes'), longer.status().state]).toEqual([1, 'current']);
+});
+
+test('a former namespace follows its grant, and one that was never shared is local', async () => {
+  const { grant, laptop, pass, restart } = await openLaptop();
+  const mistaken = await restart(laptop, { namespaces: [...ALL, 'cache'] });
+  await pass();
+  expect(mistaken.engine.mayWrite('cache')).toBe(false);
+  const shorter = await restart(mistaken, { namespaces: ['drafts'] });
+  await shorter.keys('cache').set('local', 1);
+  await grant(['drafts', 'notes']);
+  await expect(shorter.keys('submitted').delete('old')).rejects.toMatchObject(DENIED);
+  expect([shorter.engine.mayWrite('notes'), shorter.status().state]).toEqual([true, 'current']);
+  await grant(ALL);
+  expect(shorter.engine.mayWrite('submitted')).toBe(true);
+});
+
+test('a site that is no longer a device may write again', async () => {
+  const { grant, laptop, restart } = await openLaptop();
+  await grant(['drafts'], ['submitted']);
+  const alone = await restart(laptop, { peers: [] });
+  expect(alone.engine.mayWrite('submitted')).toBe(true);
+});
