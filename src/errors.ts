@@ -241,6 +241,8 @@ export type ErrorCode =
    *
    * - no command: Read the present state, and go on from there. A `watch` begins again with
    *   `sendInitialEvents`.
+   * - no command: The source of `syncTables` is another database, or has gone back. Check `from`,
+   *   and pass `onLost: 'resync'` once to copy that source over the target.
    */
   | 'ERR_COMPACTED'
   /**
@@ -374,13 +376,15 @@ export type ErrorCode =
    */
   | 'ERR_INCOMPLETE'
   /**
-   * `cutOver` has found that the application cannot move to the target yet.
+   * `cutOver` has found that the application cannot move to the target yet, or a stream has found
+   * that it has moved already.
    *
    * - no command, retryable: The source is still being written. Stop its writers, and call again.
    * - no command: Rows are rejected or differ. The message names one, and `rejected()` and
    *   `verify()` list the others.
-   * - no command: The source is read-only for the stream as well, or `strict` has found something
-   *   that the target lacks. The message has the remedy.
+   * - no command: The source is read-only for the stream as well, or the target lacks something.
+   *   The message has the remedy, and `cause.findings` the names for the option `accept`.
+   * - no command: The tables were cut over. Stop starting this stream, or call `clearCutOver`.
    */
   | 'ERR_CUT_OVER'
   /**

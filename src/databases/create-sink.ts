@@ -7,10 +7,12 @@ import { mysqlInspector } from './mysql/mysql-schema.ts';
 import { postgresInspector } from './postgres/source/postgres-inspector.ts';
 import { postgresDialect } from './postgres/target/postgres-dialect.ts';
 import { RedisEventSink } from './redis/redis-event-sink.ts';
-import { isMysqlDatabase } from './shared/sql-database.ts';
+import { isMysqlDatabase, type SqlDatabase } from './shared/sql-database.ts';
 import type { TableMapping } from './shared/table-options.ts';
-import type { SourceInspector } from './sink/schema.ts';
+import type { SinkDialect } from './sink/dialect.ts';
+import type { SourceInspector, StoredColumn } from './sink/schema.ts';
 import { SqlSink, type SqlSinkOptions } from './sink/sql-sink.ts';
+import type { SqliteDatabase } from './sqlite/from-sqlite.ts';
 import { sqliteDialect } from './sqlite/sqlite-dialect.ts';
 import { sqliteInspector } from './sqlite/sqlite-schema.ts';
 import type { SyncTablesOptions } from './sync-tables-options.ts';
@@ -29,13 +31,20 @@ export function createSink(
     takeOver,
     createTables,
     writeAs,
-    keepsRows: deletes === 'keep',
+    deletes,
     logger,
   };
-  if ('transact' in to) return new SqlSink(sqliteDialect(to, clock), all);
-  if (!('connect' in to)) return checkOwnSink(to, options, logger);
-  if (isMysqlDatabase(to)) return new SqlSink(mysqlDialect(to), all);
-  return new SqlSink(postgresDialect(to), all);
+  if (!('transact' in to || 'connect' in to)) return checkOwnSink(to, options, logger);
+  return withDialect<ChangeSink>(to, clock, (dialect) => new SqlSink(dialect, all));
+}
+
+export function withDialect<T>(
+  database: SqlDatabase | SqliteDatabase,
+  clock: Clock,
+  use: <Column extends StoredColumn>(dialect: SinkDialect<Column>) => T,
+): T {
+  if ('transact' in database) return use(sqliteDialect(database, clock));
+  return isMysqlDatabase(database) ? use(mysqlDialect(database)) : use(postgresDialect(database));
 }
 
 function inspectorOf(from: SyncTablesOptions['from'], clock: Clock): SourceInspector | undefined {

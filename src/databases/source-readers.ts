@@ -21,14 +21,14 @@ import { dropUnusedVersions } from './two-way/version-triggers.ts';
 export interface SourceReadersOptions {
   /**
    * The `id` of the reader to remove, or `'all'`, which also removes triggers that belong to no
-   * reader. Close its stream first, or the stream installs itself again. Default: none.
+   * reader. Close its stream first, or the stream loses its place. Default: none.
    */
   readonly remove?: string | undefined;
   /** Ends the call. */
   readonly signal?: AbortSignal | undefined;
 }
 
-const DATABASE: Rule = {
+export const DATABASE: Rule = {
   accepted: 'a database, as fromPg, fromMysql2 or fromSqlite returns it',
   // A pool of `pg` has `connect` too, but no label.
   accepts: (value) =>

@@ -96,13 +96,14 @@ export interface SyncTablesOptions {
   readonly overlapMs?: number | undefined;
   /**
    * What becomes of rows that only the target has when a table is copied: `sweep` deletes them,
-   * `keep` leaves them. Default `sweep`.
+   * `keep` leaves them. Default: they are deleted, but a table that is new to the stream is refused
+   * unless it is empty.
    */
   readonly deletes?: 'sweep' | 'keep' | undefined;
   /**
-   * What happens when changes have been lost, because a database was restored from a backup, or the
-   * replication was off for a week: `resync` copies the tables again, `stop` stops. Default
-   * `resync`.
+   * What happens when changes have been lost: `resync` copies the tables again, and `stop` stops
+   * the stream. Default: it stops if the source is another database or may have gone back, as after
+   * a restore. It copies if the target was restored, or if the source has removed old changes.
    */
   readonly onLost?: 'resync' | 'stop' | undefined;
   /**

@@ -90,7 +90,7 @@ export async function assembleStream(
   const setup = { source, sink, tables, ...naming, converters, isSwept, accepting };
   const checked = await checkSetup(setup, signal);
   const { stream } = checked;
-  const isResynced = options.onLost !== 'stop';
+  const { onLost } = options;
   const isTimed = options.capture === 'timestamps';
   const { sweepMs = isTimed ? HOUR_MS : undefined, pollMs = isTimed ? 1000 : 100 } = options;
   const { from } = options;
@@ -110,10 +110,11 @@ export async function assembleStream(
     pollMs,
     pace: new CopyPace(clock, options),
     firstPhase: isSwept ? 'sweep' : 'rows',
-    isResynced,
+    onLost,
+    needsEmptySink: options.deletes === undefined && !(sink instanceof SqlSink),
     // A replaced stream that comes back needs a copy with a sweep.
     replaceStreams:
-      isSwept && isResynced && source instanceof MysqlSource && sink instanceof SqlSink
+      isSwept && onLost !== 'stop' && source instanceof MysqlSource && sink instanceof SqlSink
         ? async (each) => source.replace(await sink.readReplacedCursors(each), each)
         : undefined,
     sweepMs: isSwept && (isTimed || isMysql) ? sweepMs : undefined,

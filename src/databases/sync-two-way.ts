@@ -131,7 +131,8 @@ async function assembleDirection(
     writeAs: 'replica',
     isTwoWay: true,
   });
-  const stream = { ...shared, from, to, name: TWO_WAY_PREFIX + name };
+  // Versions decide each row, so a copy from a restored database takes nothing back.
+  const stream = { ...shared, from, to, name: TWO_WAY_PREFIX + name, onLost: 'resync' as const };
   const assembled = await assembleStream(stream, { source, sink, tables, clock, logger });
   const alter = source.alter.bind(source);
   return { ...assembled, source, database: from, tables: source.described, alter };

@@ -70,7 +70,7 @@ describe.skipIf(!has('sqlite'))("tables: 'all'", () => {
   test('is only cut over when every table is replicated or excepted', async () => {
     const { from, to } = await open('sqlite', 'sqlite', `${keyed('a')} ${keyed('secrets')}`);
     const sync = await streams.start(from, to, 'all', { ...CREATING, except: ['secrets'] });
-    expect(await sync.cutOver({ quietMs: 0 })).toMatchObject({ rows: 1 });
+    expect(await sync.cutOver({ dryRun: true })).toMatchObject({ rows: 1 });
     await from.run(keyed('later'));
     await expect(sync.cutOver()).rejects.toMatchObject({
       code: 'ERR_CUT_OVER',

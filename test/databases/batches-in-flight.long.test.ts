@@ -51,7 +51,7 @@ describe.skipIf(server === undefined)('with two batches in flight, nothing is lo
       await work();
     });
     const clock = { ...hasty, now: () => systemClock.now() + now };
-    sync = await pair.sync(['item'], { from, to, clock });
+    sync = await pair.sync(['item'], { from, to, clock, onLost: 'resync' });
     await sync.caughtUp();
   });
   afterAll(() => pair.close());

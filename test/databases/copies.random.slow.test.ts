@@ -57,6 +57,7 @@ describe.skipIf(server === undefined)('a copy', () => {
       create trigger note before update on busy for each row execute function note()`);
     const faults: Faults = { count: 0, rate: 0 };
     const sync = await pair.sync(['busy'], {
+      deletes: 'sweep',
       from: withFaults(fromPg(pair.from), faults),
       to: withFaults(fromPg(pair.to), faults),
       clock: hasty,
@@ -99,7 +100,7 @@ describe.skipIf(server === undefined)('a copy', () => {
     await pair.from.query("insert into small values (1, 'a'), (2, 'b')");
     // One has the unique value of another row, and one a key that is too large for the source.
     await pair.to.query("insert into small values (9, 'a'), (99999999999, 'c'), (2, 'd')");
-    const sync = await pair.sync(['small']);
+    const sync = await pair.sync(['small'], { deletes: 'sweep' });
     await sync.caughtUp();
     expect(await pair.same('select * from small order by id')).toEqual(['(1,a)', '(2,b)']);
   });
@@ -108,7 +109,7 @@ describe.skipIf(server === undefined)('a copy', () => {
     await pair.both('create table swept (id int primary key)');
     await pair.from.query('insert into swept select g * 7 from generate_series(1, 500) g');
     await pair.to.query('insert into swept select generate_series(1, 3500)');
-    const sync = await pair.sync(['swept']);
+    const sync = await pair.sync(['swept'], { deletes: 'sweep' });
     await sync.caughtUp();
     expect(await pair.same('select * from swept order by id')).toHaveLength(500);
   });

@@ -72,12 +72,6 @@ async function copySchema(from: Place): Promise<Place> {
 
 const TABLE = 'create table t (id int primary key)';
 const WIDER = 'create table t (id int primary key, note varchar(9))';
-const MIGRATIONS = {
-  postgres: 'alter table t add note varchar(9)',
-  mysql: 'alter table t add note varchar(9), force',
-  sqlite: `create table kept as select * from t; drop table t; ${WIDER};
-    insert into t (id) select id from kept`,
-};
 const FILLED = `${TABLE}; insert into t values (1), (2)`;
 const named = { name: 'shop', createTables: true, clock: hasty };
 
@@ -89,7 +83,7 @@ describe.each(KINDS.filter((kind) => has('postgres', kind) && programs))('in %s'
     await copy.run('insert into t values (7)');
     const refusal = {
       code: 'ERR_COMPACTED',
-      message: expect.stringContaining('dump of the schema'),
+      message: expect.stringContaining('another database'),
     };
     await expect(streams.start(copy, to, ['t'], named)).rejects.toMatchObject(refusal);
     const other = await open('postgres');
@@ -115,8 +109,8 @@ describe.each(KINDS.filter((kind) => has('postgres', kind) && programs))('in %s'
   test.each([
     ['runs', 'the same', `${TABLE}; insert into t values (9)`],
     ['is closed', 'the same', `${TABLE}; insert into t values (9)`],
-    ['runs', 'another', WIDER],
-    ['is closed', 'another', WIDER],
+    ['runs', 'another', `${WIDER}; insert into t (id) values (9)`],
+    ['is closed', 'another', `${WIDER}; insert into t (id) values (9)`],
   ])(
     'while the stream %s, a target table that is replaced by one of %s definition is copied again',
     async (state, _, creation) => {
@@ -131,29 +125,6 @@ describe.each(KINDS.filter((kind) => has('postgres', kind) && programs))('in %s'
       expect(streams.warnings.join()).toContain('was replaced or rebuilt, and is copied again');
       await sync.uninstall();
       expect(await countInstalled(to)).toBe(0);
-    },
-  );
-
-  test.each(['runs', 'is closed'])(
-    'while the stream %s, a target table that is altered keeps what others have written',
-    async (state) => {
-      const [from, to] = [await open('postgres', FILLED), await open(kind, TABLE)];
-      let sync = await streams.start(from, to, ['t'], { clock: hasty });
-      if (state !== 'runs') await sync.close();
-      await to.run(`insert into t values (9); ${MIGRATIONS[kind]}`);
-      await from.run('insert into t values (3)');
-      if (state !== 'runs') sync = await streams.start(from, to, ['t'], { clock: hasty });
-      await sync.caughtUp();
-      expect(await to.rows('select id from t')).toEqual(['1', '2', '3', '9']);
-      expect(sync.status().errorCount).toBe(0);
-      const warnings = streams.warnings.filter((text) => text.includes('was altered'));
-      expect(warnings).toHaveLength(kind === 'postgres' ? 0 : 1);
-
-      // The new definition is the known one now, also for the next process.
-      await sync.close();
-      await to.run(`drop table t; ${WIDER}; insert into t (id) values (8)`);
-      await streams.start(from, to, ['t']);
-      expect(await to.rows('select id from t')).toEqual(['1', '2', '3']);
     },
   );
 
@@ -191,7 +162,7 @@ test.skipIf(!has('sqlite')).each([
   const table = 'create table t (id integer primary key)';
   const from = await open('sqlite', `${table}; insert into t values (1)`);
   const to = await open('sqlite', table);
-  const sync = await streams.start(from, to, ['t']);
+  const sync = await streams.start(from, to, ['t'], { onLost: 'resync' });
   await from.run(`create temp table saved as select * from coxswain_change;
     insert into t values (2), (3)`);
   await sync.caughtUp();
@@ -225,6 +196,39 @@ describe.skipIf(!has('postgres') || programs === undefined)('PostgreSQL', () => 
     expect(await to.rows('select id from t')).toEqual(['1', '2', '3']);
   });
 
+  test('stops at a source from a dump of the last seconds, at every start', async () => {
+    const [from, to] = [await open('postgres', FILLED), await open('postgres')];
+    const options = { ...named, clock: systemClock };
+    const sync = await streams.start(from, to, ['t'], options);
+    const saved = dump(from, '--clean');
+    await from.run('insert into t values (3)');
+    await sync.caughtUp();
+    await sync.close();
+    load(from.name, saved);
+    for (const _ of [1, 2]) {
+      await expect(streams.start(from, to, ['t'], options)).rejects.toThrow("onLost: 'resync'");
+    }
+    expect(await to.rows('select id from t')).toEqual(['1', '2', '3']);
+    await streams.start(from, to, ['t'], { ...options, onLost: 'resync' });
+    expect(await to.rows('select id from t')).toEqual(['1', '2']);
+    expect(await sourceReaders(from.database)).toHaveLength(1);
+  });
+
+  test('two-way tables lose no row to a primary from a dump of the schema', async () => {
+    const [primary, secondary] = [await open('postgres', FILLED), await open('postgres', TABLE)];
+    const logger = { debug() {}, info() {}, error() {}, warn() {} };
+    const exchange = async () => {
+      const databases = { primary: primary.database, secondary: secondary.database };
+      const options = { tables: ['t'], conflicts: 'primaryWins', logger };
+      await using sync = await syncTwoWay({ ...databases, ...options });
+      await sync.caughtUp();
+    };
+    await exchange();
+    load(primary.name, dump(primary, '--clean', '--schema-only'));
+    await exchange();
+    expect(await secondary.rows('select id from t')).toEqual(['1', '2']);
+  });
+
   test('replays no record of another server, whose transactions have larger ids', async () => {
     const [from, to] = [await open('postgres', FILLED), await open('postgres')];
     await (await streams.start(from, to, ['t'], named)).close();
@@ -242,6 +246,7 @@ describe.skipIf(!has('postgres') || programs === undefined)('PostgreSQL', () => 
     const sync = await streams.start({ database: fromPg(pool) }, to, ['t'], {
       ...named,
       install: false,
+      onLost: 'resync',
     });
     await pool.query('delete from coxswain.change where key is not null');
     await pool.query(

@@ -204,7 +204,7 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a target in %s', (
       2));
       insert into compared values (1, true, 'a', 1.5), (2, true, 'a', 1.5), (3, true, 'a', 1.5),
         (4, true, 'a', 1.5), (5, true, null, 1.5), (6, true, 'a', 1.5), (7, true, 'a', 1.5)`);
-    const source = { from: {} as never, to: to.database, tables: [] };
+    const source = { from: {} as never, to: to.database, tables: [], deletes: 'sweep' };
     const tables = readTableOptions(['compared', 'absent']);
     const sink = createSink(source, tables, { clock, install: true, logger });
     const { signal } = new AbortController();

@@ -83,7 +83,8 @@ describe.skipIf(programs === undefined || server === undefined)('after a failove
     rmSync(`${folder}-standby`, { recursive: true });
   });
 
-  const follow = () => pair.sync(['account'], { from: source, clock, logger, name: folder });
+  const follow = () =>
+    pair.sync(['account'], { from: source, clock, logger, name: folder, onLost: 'resync' });
   const kill = () => process.kill(processes[0]?.pid ?? 0, 'SIGKILL');
   const rowsOf = async (pool: pg.Pool) => {
     const { rows } = await pool.query('select id, n from account order by id');
@@ -151,6 +152,7 @@ describe.skipIf(programs === undefined || server === undefined)('after a failove
       from: source,
       clock,
       name: folder,
+      onLost: 'resync',
       capture: 'timestamps',
       sweepMs: 3_600_000,
     });

@@ -41,7 +41,7 @@ describe.skipIf(lacks('mariadb'))('the stream of a former list of tables', () =>
       [2, 6],
       [0, 3],
     ]);
-    await stream.uninstall();
+    await stream.close();
     await to.run(`delete from ${kept}`);
     await (await former()).caughtUp();
     expect(await to.rows(`select id from ${kept}`)).toHaveLength(2);

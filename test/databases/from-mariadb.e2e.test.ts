@@ -38,7 +38,7 @@ describe.skipIf(server === undefined || mariadb === undefined)('syncTables from 
       insert into users values ${values}`);
     await pair.to.query(`create table users (id int, part text, name text, primary key (id, part));
       insert into users values (5000, 'x', 'extra')`);
-    const sync = await follow(['users']);
+    const sync = await follow(['users'], { deletes: 'sweep' });
     await sync.caughtUp();
     expect((await pair.to.query('select from users')).rowCount).toBe(1000);
     await shop.query(`update users set part = 'A' where id = 0;

@@ -41,7 +41,7 @@ describe.skipIf(server === undefined)('keys that fill a table', () => {
   };
   const start = (map: TableMap, { machine, proposer }: Keys = keys) => {
     const from = new KvSource({ proposer, machine, tables: [map] });
-    return pair.sync([map.table], { from });
+    return pair.sync([map.table], { from, deletes: 'sweep' });
   };
 
   test('puts whole values into one column, and copies again when the map gets one', async () => {
@@ -141,7 +141,7 @@ describe.skipIf(server === undefined)('keys that fill a table', () => {
       const client = new KvClient<unknown>({ proposer: store, namespace: 'restored' });
       for (const id of ids) await client.set(String(id), { n });
       const from = new KvSource({ proposer: store, machine: store.machine, tables: [map] });
-      const sync = await pair.sync(['restored'], { from });
+      const sync = await pair.sync(['restored'], { from, onLost: 'resync' });
       await sync.caughtUp();
       const count = await same(store.machine, map);
       await sync.close();
@@ -264,7 +264,13 @@ describe.skipIf(server === undefined)('keys that fill a table', () => {
         if (machine === undefined) throw new Error('it has a machine');
         const from = new KvSource({ proposer: node, machine, tables: [map] });
         const to = withFaults(fromPg(pair.to), faults);
-        const sync = await syncTables({ from, to, tables: ['moving'], start: false });
+        const sync = await syncTables({
+          from,
+          to,
+          tables: ['moving'],
+          start: false,
+          deletes: 'sweep',
+        });
         node.whileLeader((leadership) => sync.run(leadership)).catch(() => undefined);
         return sync;
       }),

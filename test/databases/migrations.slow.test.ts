@@ -84,7 +84,7 @@ describe.skipIf(server === undefined)('a table is copied again', () => {
     const { drop, pool } = await openMariadb('migrations');
     await pair.to.query('create table restored (id int primary key)');
     await pool.query('create table restored (id int primary key)');
-    const { sync } = await follow('restored', { from: fromMysql2(pool) });
+    const { sync } = await follow('restored', { from: fromMysql2(pool), onLost: 'resync' });
     for (const id of [1, 2, 3]) {
       await pool.query('insert into restored values (?)', [id]);
       await sync.caughtUp();

@@ -33,7 +33,10 @@ for (const [source, given, target, own, value] of [
       const facts = `column v of \\S*${table}\\S* has the type ${own}, .* the source has ${given}`;
       const warning = expect.stringMatching(new RegExp(facts, 'i'));
       expect(lines).toEqual([warning]);
-      expect(await sync.cutOver({ quietMs: 0 })).toMatchObject({ rows: 1, warnings: [warning] });
+      expect(await sync.cutOver({ dryRun: true, accept: ['meaning'] })).toMatchObject({
+        rows: 1,
+        warnings: [warning],
+      });
       await expect(sync.cutOver(strict)).rejects.toMatchObject({ code: 'ERR_CUT_OVER' });
     },
   );
@@ -68,7 +71,9 @@ describe.skipIf(lacks('postgres'))('the warning of a number in an interval colum
   ])('%s', async (_, own, convert, count) => {
     const { sync: start, table } = await createDurations();
     const sync = await start([{ from: table, convert: own }], { convert });
-    expect((await sync.cutOver({ quietMs: 0 })).warnings).toHaveLength(count);
+    expect((await sync.cutOver({ dryRun: true, accept: ['meaning'] })).warnings).toHaveLength(
+      count,
+    );
   });
 
   test('ends at the next start after the type was changed', async () => {

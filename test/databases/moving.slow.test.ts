@@ -32,7 +32,13 @@ async function open(kind: Kind, statements = 'select 1'): Promise<Place> {
   return place;
 }
 
-const [quiet, strict] = [{ quietMs: 0 }, { quietMs: 0, strict: true }];
+const quiet = { quietMs: 0 };
+/** The findings for which a dry run rejects. */
+const findingsOf = (sync) =>
+  sync.cutOver({ dryRun: true }).then(
+    () => [],
+    (error) => error.cause?.findings ?? Promise.reject(error),
+  );
 const created = { createTables: true };
 const PLAIN = 'create table t (id int primary key); insert into t values (1)';
 const [STOP_POSTGRES, STOP_MYSQL, STOP_SQLITE] = [
@@ -60,7 +66,7 @@ describe('a created table numbers its rows', () => {
       );
       const to = await open(target);
       const sync = await streams.start(from, to, 'all', created);
-      expect((await sync.cutOver(strict)).warnings).toEqual([]);
+      expect((await sync.cutOver(quiet)).warnings).toEqual([]);
       await to.run('insert into t (k) values (4)');
       expect(Number(await to.rows('select id from t where k = 4'))).toBeGreaterThan(3);
     });
@@ -68,16 +74,19 @@ describe('a created table numbers its rows', () => {
 });
 
 describe.each(KINDS.filter((kind) => has('postgres', kind)))('a cutover to %s', (kind) => {
-  test('names a column without numbering, and rejects for it only if it is strict', async () => {
+  test('names a column without numbering, and rejects until that is accepted', async () => {
     const from = await open('postgres', 'create table t (id serial primary key)');
-    const sync = await streams.start(from, await open(kind, PLAIN), ['t']);
+    const sync = await streams.start(from, await open(kind, PLAIN), ['t'], { deletes: 'sweep' });
     const named = expect.stringContaining('column id of t is numbered in the source, but not');
-    await expect(sync.cutOver(strict)).rejects.toMatchObject({
+    await expect(sync.cutOver(quiet)).rejects.toMatchObject({
       code: 'ERR_CUT_OVER',
       retryable: false,
       message: named,
     });
-    expect([(await sync.cutOver(quiet)).warnings, streams.warnings]).toEqual([[named], [named]]);
+    await expect(sync.cutOver({ strict: false })).rejects.toThrow('accept');
+    await expect(sync.cutOver({ ...quiet, accept: ['numbering:t.other'] })).rejects.toThrow('t.id');
+    const { warnings } = await sync.cutOver({ ...quiet, strict: true, accept: ['numbering:t.id'] });
+    expect([warnings, streams.warnings]).toEqual([[named], [named]]);
   });
 
   test('names the rows that break a foreign key, with a query that finds them', async () => {
@@ -90,11 +99,11 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a cutover to %s', 
     );
     const to = await open(kind, schema(', foreign key (a, b) references p (a, b)'));
     const sync = await streams.start(from, to, 'all', { writeAs: 'replica' });
-    const { warnings } = await sync.cutOver(quiet);
+    const warnings = (await findingsOf(sync)).map(({ message }) => message);
     expect(warnings).toEqual([expect.stringMatching(/^1 of .* foreign key from c to p/)]);
     expect(await to.rows(warnings[0].split(', run ')[1])).toHaveLength(1);
     await from.run('delete from c where id = 2');
-    await sync.cutOver(strict);
+    await sync.cutOver(quiet);
   });
 
   test('moves a sequence of no column if the target has it, and names it otherwise', async () => {
@@ -104,9 +113,9 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a cutover to %s', 
       select setval('kept', 70)`,
     );
     const to = await open(kind, kind === 'sqlite' ? undefined : 'create sequence kept');
-    const { warnings } = await (await streams.start(from, to, 'all', created)).cutOver(quiet);
-    const names = warnings.map((warning) => /sequence (\w+) was not moved/.exec(warning)?.[1]);
-    expect(names).toEqual(kind === 'sqlite' ? ['kept', 'lost'] : ['lost']);
+    const findings = await findingsOf(await streams.start(from, to, ['t'], created));
+    const names = kind === 'sqlite' ? ['sequence:kept', 'sequence:lost'] : ['sequence:lost'];
+    expect(findings.map(({ name }) => name)).toEqual(names);
     if (kind === 'sqlite') return;
     expect(await to.rows(`select nextval(${kind === 'mysql' ? 'kept' : "'kept'"})`)).toEqual([
       '71',
@@ -128,17 +137,8 @@ test.skipIf(!has('sqlite', 'mysql'))('moving a counter in MariaDB causes no copy
   await to.run(`grant all on ${to.name}.* to ${role.name}`);
   const first = await streams.start(from, role, ['t']);
   await awaitNextSecond();
-  expect((await first.cutOver(strict)).sequences).toMatchObject([{ last: '2' }]);
+  expect((await first.cutOver(quiet)).sequences).toMatchObject([{ last: '2' }]);
   expect(streams.warnings).toEqual([]);
-  await first.close();
-  // A copy would delete this row.
-  await to.run('insert into t values ()');
-  const second = await streams.start(from, role, ['t']);
-  expect(await to.rows('select id from t')).toEqual(['1', '3']);
-  await awaitNextSecond();
-  await to.run(`drop table t; ${table}`);
-  await second.caughtUp();
-  expect(await to.rows('select id from t')).toEqual(['1']);
 });
 
 describe.skipIf(!has('postgres'))('a cutover from PostgreSQL', () => {
@@ -146,9 +146,41 @@ describe.skipIf(!has('postgres'))('a cutover from PostgreSQL', () => {
     const object = "select lo_from_bytea(4242, 'x')";
     const [from, to] = [await open('postgres', `${PLAIN}; ${object}`), await open('postgres')];
     const sync = await streams.start(from, to, 'all', created);
-    await expect(sync.cutOver(strict)).rejects.toThrow('large objects');
+    await expect(sync.cutOver(quiet)).rejects.toThrow('large objects');
     await to.run(object);
-    await sync.cutOver(strict);
+    await sync.cutOver(quiet);
+  });
+
+  test('names materialized views until they are filled', async () => {
+    const views = (how: string) => `create materialized view unread as select id from t ${how};
+      create materialized view bare as select id from t;
+      create materialized view unused as select id from t with no data`;
+    const from = await open(
+      'postgres',
+      `${PLAIN}; ${views('')}; create materialized view lost as select 1`,
+    );
+    const to = await open(
+      'postgres',
+      `create table t (id int primary key); ${views('with no data')}`,
+    );
+    const sync = await streams.start(from, to, ['t']);
+    const [lost, ...others] = await findingsOf(sync);
+    expect([lost, ...others].map(({ name }) => name)).toEqual([
+      'view:lost',
+      'view:bare',
+      'view:unread',
+    ]);
+    for (const { message } of others) await to.run(message.split(': ')[1]);
+    await sync.cutOver({ ...quiet, accept: [lost.name] });
+    expect(await to.rows('select id from unread')).toEqual(['1']);
+  });
+
+  test('exempts old rows from a foreign key that is not valid', async () => {
+    const tables = 'create table p (id int primary key); create table c (id int primary key)';
+    const key = 'alter table c add foreign key (id) references p not valid';
+    const from = await open('postgres', `${tables}; insert into c values (1); ${key}`);
+    const sync = await streams.start(from, await open('postgres', `${tables}; ${key}`), 'all');
+    expect(await sync.cutOver(quiet)).toMatchObject({ rows: 1, warnings: [] });
   });
 
   test('names the grants that its roles lack for sequences, and these grants help', async () => {
@@ -166,11 +198,11 @@ describe.skipIf(!has('postgres'))('a cutover from PostgreSQL', () => {
       [from, 2],
       [to, 1],
     ] as const) {
-      const { warnings } = await sync.cutOver(quiet);
+      const warnings = (await findingsOf(sync)).map(({ message }) => message);
       expect(warnings).toHaveLength(count);
       for (const warning of warnings) await place.run(warning.slice(warning.indexOf('grant ')));
     }
-    await sync.cutOver(strict);
+    await sync.cutOver(quiet);
     expect(await to.rows("select nextval('s')")).toEqual(['50']);
   });
 
@@ -188,7 +220,7 @@ describe.skipIf(!has('postgres'))('a cutover from PostgreSQL', () => {
       .poll(() => pool.query('delete from t where false').catch(String))
       .toContain('read-only');
     await sync.caughtUp();
-    expect(await sync.cutOver(strict)).toMatchObject({ rows: 2 });
+    expect(await sync.cutOver(quiet)).toMatchObject({ rows: 2 });
     await sync.uninstall();
     expect(await countInstalled(from)).toBe(0);
   });
@@ -223,14 +255,14 @@ describe.skipIf(!has('mysql', 'postgres'))('a cutover from MariaDB', () => {
     for (const kill of await from.rows(STOP_MYSQL[1].replace('app', user))) await from.run(kill);
     await expect(application.query('delete from t')).rejects.toThrow();
     await expect(connect()).rejects.toThrow('locked');
-    expect(await sync.cutOver(strict)).toMatchObject({ rows: 2 });
+    expect(await sync.cutOver(quiet)).toMatchObject({ rows: 2 });
   });
 
   test('succeeds if sessions are only read-only by default, and leaves them so', async () => {
     const { from, pool, sync } = await start({});
     await from.run('insert into t values (2)');
     await pool.query('set session transaction read only');
-    expect(await sync.cutOver(strict)).toMatchObject({ rows: 2 });
+    expect(await sync.cutOver(quiet)).toMatchObject({ rows: 2 });
     await sync.uninstall();
     expect(await countInstalled(from)).toBe(0);
     await expect(pool.query('delete from t')).rejects.toThrow('READ ONLY');
@@ -247,7 +279,7 @@ describe.skipIf(!has('mysql', 'postgres'))('a cutover from MariaDB', () => {
       code: 'ERR_CUT_OVER',
       message: expect.stringMatching(/read-only.*account lock/),
     });
-    expect(await sync.cutOver(strict)).toMatchObject({ rows: 2 });
+    expect(await sync.cutOver(quiet)).toMatchObject({ rows: 2 });
   });
 
   test("is not affected by the pool's typeCast and queryFormat, which stay in place", async () => {
@@ -278,7 +310,7 @@ test.skipIf(!has('sqlite'))('a cutover from SQLite needs a connection that may w
   const sync = await streams.start({ database: fromSqlite(own) }, to, ['t'], created);
   await from.run(STOP_SQLITE[0]);
   await expect(from.run('delete from t')).rejects.toThrow('readonly');
-  await sync.cutOver(strict);
+  await sync.cutOver({ dryRun: true });
   own.exec(STOP_SQLITE[0]);
   await expect(sync.cutOver(quiet)).rejects.toThrow(/cutOver.*read-only.*connection of its own/);
   await sync.close();

@@ -111,12 +111,12 @@ describe.skipIf(server === undefined)('the replication', () => {
     line.close();
   });
 
-  test('copies again after a failover, unless the new primary surely has everything', async () => {
+  test('stops after a failover, unless the new primary surely has everything', async () => {
     await pair.both('create table moved (id int primary key)');
     let now = 0;
     const clock = { ...systemClock, now: () => systemClock.now() + now };
-    const run = async (statements: string) => {
-      const sync = await pair.sync(['moved'], { clock, name: 'moved' });
+    const run = async (statements: string, onLost?: 'resync') => {
+      const sync = await pair.sync(['moved'], { clock, name: 'moved', onLost });
       await pair.from.query(statements);
       await sync.caughtUp();
       return sync;
@@ -135,7 +135,8 @@ describe.skipIf(server === undefined)('the replication', () => {
     expect(second.status().recordsSynced).toBe(1);
     await second.close();
     await failOver();
-    const third = await run('select');
+    await expect(run('select')).rejects.toThrow('another server has taken over');
+    const third = await run('select', 'resync');
     expect(third.status().recordsSynced).toBe(2);
     await pair.same('select * from moved order by id');
   });

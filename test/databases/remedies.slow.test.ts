@@ -71,10 +71,7 @@ test.skipIf(!has('sqlite'))('after a restore, a stream goes on with a larger tok
   expect(await idsIn(to)).toEqual(['1', '2']);
 });
 
-test.skipIf(!has('postgres')).each([
-  ['the existing stream', ['7']],
-  ['a new stream', ['1', '2']],
-])('with timestamps, %s from a dump of the schema leaves the rows %j', async (stream, kept) => {
+test.skipIf(!has('postgres'))('with timestamps, a dump of the schema is a new source', async () => {
   const timed =
     'create table t (id int primary key, updated_at timestamptz not null default now())';
   const from = await place('postgres', `${timed}; insert into t values (1), (2)`);
@@ -83,22 +80,7 @@ test.skipIf(!has('postgres')).each([
   await (await streams.start(from, to, ['t'], options)).close();
   // Such a stream installs nothing in its source, so a dump has only the table.
   const copy = await place('postgres', `${timed}; insert into t values (7)`);
-  const target = stream === 'a new stream' ? otherTarget : to;
-  await streams.start(copy, target, ['t'], options);
-  expect([await idsIn(to), await idsIn(target)]).toEqual([kept, ['7']]);
-});
-
-test.skipIf(!has('sqlite')).each([
-  ['still runs', ['1']],
-  ['has ended', ['1', '9']],
-])('if the stream %s after a cutover, a rebuilt target has the rows %j', async (state, kept) => {
-  const from = await place('sqlite', `${TABLE}; insert into t values (1)`);
-  const to = await place('sqlite', TABLE);
-  const sync = await streams.start(from, to, ['t']);
-  await sync.cutOver({ quietMs: 1 });
-  if (state === 'has ended') await sync.uninstall();
-  await to.run(`insert into t values (9); create table kept as select * from t; drop table t;
-    ${TABLE}; insert into t select id from kept`);
-  const end = await sync.caughtUp().catch(({ code }) => code);
-  expect([end === 'ERR_CLOSED', await idsIn(to)]).toEqual([state === 'has ended', kept]);
+  await expect(streams.start(copy, to, ['t'], options)).rejects.toThrow('another database');
+  await streams.start(copy, otherTarget, ['t'], options);
+  expect([await idsIn(to), await idsIn(otherTarget)]).toEqual([['1', '2'], ['7']]);
 });

@@ -15,7 +15,7 @@ describe.skipIf(server === undefined)('the replication', () => {
     await pair.both('create table restored (id int primary key)');
     let now = 0;
     const clock = { ...systemClock, now: () => systemClock.now() + now };
-    const run = async (statements: string, onLost?: 'stop') => {
+    const run = async (statements: string, onLost?: 'stop' | 'resync') => {
       const sync = await pair.sync(['restored'], { clock, onLost });
       await pair.from.query(statements);
       // An older transaction in any database of the server would keep the change record alive, and
@@ -53,7 +53,9 @@ describe.skipIf(server === undefined)('the replication', () => {
       await run('insert into restored select coalesce(max(id), 0) + 1 from restored');
       await replace(pool, restore);
       await expect(run('select', 'stop')).rejects.toMatchObject({ code: 'ERR_COMPACTED' });
-      await run('insert into restored values (100) on conflict do nothing');
+      const insert = 'insert into restored values (100) on conflict do nothing';
+      if (pool === pair.from) await expect(run(insert)).rejects.toThrow("onLost: 'resync'");
+      await run(insert, pool === pair.from ? 'resync' : undefined);
     }
   });
 });

@@ -57,7 +57,7 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('syncTables with $name', ({ open
     from.exec(`with recursive g(n) as (select 1 union all select n + 1 from g where n < 1000)
       insert into users select n, 'a', 'n' || n from g`);
     to.exec("insert into users values (3, 'a', 'old'), (5000, 'x', 'extra')");
-    const sync = await follow(['users']);
+    const sync = await follow(['users'], { deletes: 'sweep' });
     await sync.caughtUp();
     expect(same('users', ['id', 'part', 'name'])).toHaveLength(1000);
     from.exec(`update users set part = 'A' where id = 1; update users set id = -id where id < 10;
@@ -230,7 +230,8 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('syncTables with $name', ({ open
     from = open(folder.path('from.db'));
     // As many changes as were lost.
     from.exec("insert into kept values (3, 'b'); insert into kept values (4, 'c')");
-    const second = await follow(['kept']);
+    for (const _ of [1, 2]) await expect(follow(['kept'])).rejects.toThrow('an older state');
+    const second = await follow(['kept'], { onLost: 'resync' });
     await second.caughtUp();
     expect(same('kept', ['id', 'v'])).toHaveLength(3);
     to.exec('alter table kept add column w int');

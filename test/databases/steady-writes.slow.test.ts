@@ -58,7 +58,7 @@ describe.each(['postgres', 'mariadb', 'sqlite'])('under steady inserts in %s', (
   test.skipIf(lacks(dialect))('a sweep and a copy end, and lose no row', async () => {
     const { from, query, sync, table, to, writer } = await prepare();
     await to.run(`insert into ${table} values ${numberedRows(-25, -1)}, (9999, 'gone')`);
-    const stream = await sync([table], { from: writer.database, ...slowPace() });
+    const stream = await sync([table], { from: writer.database, deletes: 'sweep', ...slowPace() });
     await writer.during(() => stream.caughtUp());
     await stream.caughtUp();
     expect(await to.rows(query)).toEqual(await from.rows(query));

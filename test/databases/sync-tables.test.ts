@@ -13,7 +13,7 @@ describe.skipIf(server === undefined)('syncTables', () => {
     await pair.both('create table users (id int primary key, name text)');
     await pair.from.query("insert into users select g, 'n' || g from generate_series(1, 1000) g");
     await pair.to.query("insert into users values (3, 'old'), (5000, 'extra')");
-    const sync = await pair.sync(['users']);
+    const sync = await pair.sync(['users'], { deletes: 'sweep' });
     await sync.caughtUp();
     expect(await pair.same('select * from users order by id')).toHaveLength(1000);
     await pair.from.query(`

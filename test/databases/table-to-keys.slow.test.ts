@@ -54,7 +54,8 @@ describe.skipIf(server === undefined)('a table that fills keys', () => {
     await stale.set('-5', { n: 1 });
     const to = new KvSink({ proposer: keys.proposer, tables: [map] });
     expect(to.supports).toMatchObject({ transactionRows: 1000 });
-    const sync = await pair.sync(['counted'], { to });
+    await expect(pair.sync(['counted'], { to })).rejects.toThrow('has not written');
+    const sync = await pair.sync(['counted'], { to, deletes: 'sweep' });
     await sync.caughtUp();
     expect(await same()).toBe(2300);
     await pair.from.query(`
@@ -170,7 +171,14 @@ describe.skipIf(server === undefined)('a table that fills keys', () => {
     const run = () => {
       const from = withFaults(fromPg(pair.from), faults);
       const to = new KvSink({ proposer, tables: [map] });
-      return syncTables({ from, to, tables: ['shaky'], start: false, name: 'shaky' });
+      return syncTables({
+        from,
+        to,
+        tables: ['shaky'],
+        start: false,
+        name: 'shaky',
+        deletes: 'sweep',
+      });
     };
     await pair.from.query('insert into shaky select g, 0 from generate_series(1, 300) g');
     const app = new KvClient<object>({ proposer: keys.proposer, namespace: 'shaky' });
@@ -198,6 +206,7 @@ describe.skipIf(server === undefined)('a table that fills keys', () => {
       to,
       tables: ['shaky'],
       name: 'shaky',
+      deletes: 'sweep',
     });
     await last.copy();
     await last.caughtUp();

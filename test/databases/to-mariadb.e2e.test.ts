@@ -20,8 +20,8 @@ describe.skipIf(server === undefined || mariadb === undefined)('syncTables to Ma
     await target.drop();
   });
 
-  const follow = (tables: SyncTablesOptions['tables']) =>
-    pair.sync(tables, { to: fromMysql2(copy) });
+  const follow = (tables: SyncTablesOptions['tables'], more = {}) =>
+    pair.sync(tables, { to: fromMysql2(copy), ...more });
   const rows = async (sql: string) => (await copy.query({ sql, rowsAsArray: true }))[0];
   /** Creates the table as the error says. */
   const create = async (table: string) => {
@@ -36,7 +36,7 @@ describe.skipIf(server === undefined || mariadb === undefined)('syncTables to Ma
       insert into users select g, 'a', 'n' || g from generate_series(0, 999) g`);
     await create('users');
     await copy.query("insert into users values (3, 'a', 'old'), (5000, 'a', 'extra')");
-    const sync = await follow(['users']);
+    const sync = await follow(['users'], { deletes: 'sweep' });
     await sync.caughtUp();
     expect(await rows('select count(*), count(distinct name) from users')).toEqual([[1000, 1000]]);
     await pair.from.query(`insert into users values (0, 'A', 'other'), (0, 'a ', null);

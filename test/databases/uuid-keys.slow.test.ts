@@ -23,7 +23,7 @@ for (const [source, { literal, type }] of Object.entries(SOURCES)) {
           (${id('ff')}, ${id('00')})`);
       await to.run(`create table ${table} (id uuid primary key, other uuid);
         insert into ${table} values ('${uuid('80')}', null)`);
-      const sync = await start([table]);
+      const sync = await start([table], { deletes: 'sweep' });
       await sync.caughtUp();
       return { from, to, sync, table, rows: () => to.rows(`select * from ${table} order by id`) };
     }
@@ -81,7 +81,7 @@ describe.skipIf(lacks('mariadb', 'postgres'))('the bytes of uuid_to_bin', () => 
   test('fail a strict cutOver if one is swapped, with a query that finds it', async () => {
     const { sync, to } = await start([plain, swapped]);
     await expect(sync.cutOver(strict)).rejects.toThrow('uuid_to_bin');
-    const { warnings } = await sync.cutOver({ quietMs: 0 });
+    const { warnings } = await sync.cutOver({ quietMs: 0, accept: ['meaning'] });
     expect(warnings).toEqual(['id', 'Of'].map((name) => expect.stringContaining(`column ${name}`)));
     const id = '11e4a93c-3f06-af63-9797-080027000001';
     for (const warning of warnings)
@@ -90,7 +90,7 @@ describe.skipIf(lacks('mariadb', 'postgres'))('the bytes of uuid_to_bin', () => 
 
   test('are the original UUID after the statement in the guide', async () => {
     const { sync, table, to } = await start([swapped]);
-    await sync.cutOver({ quietMs: 0 });
+    await sync.cutOver({ quietMs: 0, accept: ['meaning'] });
     await sync.close();
     const guide = readFileSync('docs/guide/database-targets.md', 'utf8');
     await to.run(/alter table orders alter id[^;]+/.exec(guide)[0].replace('orders', table));
@@ -99,7 +99,7 @@ describe.skipIf(lacks('mariadb', 'postgres'))('the bytes of uuid_to_bin', () => 
 
   test('cause no warning in a column that has a converter', async () => {
     const { sync } = await start([swapped], { Of: (text: string) => text });
-    const { warnings } = await sync.cutOver({ quietMs: 0 });
+    const { warnings } = await sync.cutOver({ quietMs: 0, accept: ['meaning'] });
     expect(warnings).toEqual([expect.stringContaining('column id')]);
   });
 });

@@ -406,6 +406,11 @@ export const OPTIONS_TABLES: Readonly<Record<string, readonly OptionsTable[]>> =
       type: 'CutOverOptions',
     },
     {
+      title: 'clearCutOver',
+      about: 'Lets streams write to a target again after a cutover.',
+      type: 'ClearCutOverOptions',
+    },
+    {
       title: 'sourceReaders',
       about: 'Lists the streams that read a database, and removes their triggers.',
       type: 'SourceReadersOptions',

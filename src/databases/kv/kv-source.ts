@@ -24,6 +24,12 @@ import {
 } from '../../lib/check-arguments.ts';
 import type { SiteLog, Version } from '../../versions/index.ts';
 import { openCursor } from '../shared/source-cursor.ts';
+import {
+  type ChangeLoss,
+  changesLost,
+  missedChanges,
+  otherHistory,
+} from '../shared/source-errors.ts';
 import { KeyRows } from './key-rows.ts';
 import { TABLE_MAPS, type TableMap } from './table-map.ts';
 
@@ -109,10 +115,7 @@ export class KvSource implements ChangeSource {
     await this.#rows.check(signal);
     const known: Partial<KvCursor> | undefined = text === undefined ? undefined : JSON.parse(text);
     const loss = known === undefined ? undefined : this.#findLoss(known);
-    if (loss !== undefined) {
-      const message = `keys: changes since the last batch are lost: ${loss}`;
-      throw new CoxswainError('ERR_COMPACTED', message);
-    }
+    if (loss !== undefined) throw changesLost({ label: 'keys' }, loss);
     const { tables } = this.#options;
     const layouts = Object.fromEntries(tables.map((map) => [map.table, map.layout]));
     this.#cursor = { ...this.#checkpointAt(known?.revision ?? this.#log.revision), layouts };
@@ -134,11 +137,14 @@ export class KvSource implements ChangeSource {
   }
 
   /** Returns the reason if the changes after the cursor are no longer available. */
-  #findLoss({ mark, revision }: Partial<KvCursor>): string | undefined {
-    if (revision === undefined) return 'another source wrote the cursor';
-    if (revision > this.#log.revision) return 'the keys were restored to an older state';
-    if (revision < this.#log.floor) return 'their history was compacted meanwhile';
-    return this.#checkpointAt(revision).mark === mark ? undefined : 'the keys have another history';
+  #findLoss({ mark, revision }: Partial<KvCursor>): ChangeLoss | undefined {
+    if (revision === undefined) return otherHistory('another source wrote the cursor');
+    if (revision > this.#log.revision)
+      return otherHistory('the keys were restored to an older state');
+    if (revision < this.#log.floor) return missedChanges('their history was compacted meanwhile');
+    return this.#checkpointAt(revision).mark === mark
+      ? undefined
+      : otherHistory('the keys have another history');
   }
 
   /** @internal */
@@ -148,7 +154,7 @@ export class KvSource implements ChangeSource {
     const cursor = openCursor(this.#cursor);
     const loss = this.#findLoss(cursor);
     // The stream is reopened, and `open` decides whether to copy the tables again.
-    if (loss !== undefined) throw new CoxswainError('ERR_DATABASE', `keys: ${loss}`);
+    if (loss !== undefined) throw new CoxswainError('ERR_DATABASE', `keys: ${loss.reason}`);
     const { revision, versions } = this.#readLog(cursor.revision);
     const changes = versions.flatMap(({ key, namespace }) => {
       return this.#rows.find(namespace, key) ?? [];

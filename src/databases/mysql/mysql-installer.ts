@@ -37,9 +37,11 @@ const TRIGGER_OWNERS = `
   where event_object_schema = database() and trigger_name regexp '^coxswain_[0-9a-f]{16}_'
     and (locate('into \`coxswain_change\`', action_statement) > 0
       or locate(${CHANGE_TABLE}, action_statement) > 0)`;
+/** In `coxswain_reader.done`: the row only tells an idle stream that this is still its source. */
+const RETIRED = -4;
 export const READERS: string = `
   select id, stream, cast(timestampdiff(second, seen_at, now()) * 1000 as char)
-  from coxswain_reader`;
+  from coxswain_reader where done <> ${RETIRED}`;
 /** In `coxswain_reader.done`: a dump has brought the reader's triggers, but not its row. */
 export const ADOPTED = -3;
 
@@ -60,7 +62,7 @@ export async function hasTable(connection: SqlConnection, name: string): Promise
 export async function createTables(connection: SqlConnection): Promise<void> {
   const hasReaders = await hasTable(connection, 'coxswain_reader');
   if (hasReaders && (await hasTable(connection, 'coxswain_change'))) return;
-  if (hasReaders) await connection.query('update coxswain_reader set done = -2');
+  if (hasReaders) await connection.query('update coxswain_reader set done = -2 where done >= 0');
   for (const statement of MYSQL_TABLES) await connection.query(statement);
 }
 
@@ -121,6 +123,16 @@ export async function removeReader(
   await dropTriggers(connection, reader, mayQueue);
   await discardRecords(connection, reader);
   await connection.query('delete from coxswain_reader where id = ?', [reader]);
+}
+
+/** Removes the triggers and the records of a reader whose stream may come back. */
+export async function retireReader(connection: SqlConnection, reader: string): Promise<void> {
+  await dropTriggers(connection, reader, false);
+  await discardRecords(connection, reader);
+  await connection.query(`delete from coxswain_reader where id = ? and done = ${ADOPTED}`, [
+    reader,
+  ]);
+  await connection.query(`update coxswain_reader set done = ${RETIRED} where id = ?`, [reader]);
 }
 
 /** Flags the reader first, so that it copies its tables again if it comes back. */
@@ -302,7 +314,7 @@ export class MysqlInstaller implements ReaderRegistry {
       if (!(await hasTable(connection, 'coxswain_reader'))) return;
       await createTables(connection);
       for (const id of ids) await removeReader(connection, id, mayQueue);
-      const { rows } = await connection.query('select id from coxswain_reader limit 1');
+      const { rows } = await connection.query(`${READERS} limit 1`);
       if (rows.length === 0) await connection.query('drop table coxswain_change, coxswain_reader');
     });
   }

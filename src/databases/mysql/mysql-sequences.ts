@@ -21,6 +21,8 @@ const SEQUENCES = `select table_name from information_schema.tables
 const DEFAULTS = `select column_default from information_schema.columns
   where table_schema = database() and column_default like 'nextval(%'`;
 const NEXT_VALUE = /^nextval\((`(?:[^`]|``)+`\.`(?:[^`]|``)+`)\)$/;
+/** A `TABLESPACE` clause may come before the engine. */
+const COUNTER = /^\)(?: \/\*!.*?\*\/)* ENGINE=\w+ AUTO_INCREMENT=(\d+)/m;
 const DENIED = 1142;
 
 interface NumberedColumn {
@@ -52,7 +54,7 @@ async function readLast(
   }
   // MySQL's information_schema keeps this number for a day.
   const { rows } = await connection.query(`show create table ${quoteMysqlName(table)}`);
-  return BigInt(/^\) ENGINE=\w+ AUTO_INCREMENT=(\d+)/m.exec(rows[0]?.[1] ?? '')?.[1] ?? 1) - 1n;
+  return BigInt(COUNTER.exec(rows[0]?.[1] ?? '')?.[1] ?? 1) - 1n;
 }
 
 async function readNumbering(

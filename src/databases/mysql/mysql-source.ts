@@ -27,8 +27,15 @@ import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
 import { MAX_BATCH_BYTES, MAX_BATCH_RECORDS } from '../shared/batch-limits.ts';
 import { bytesOf, PageSize } from '../shared/page-size.ts';
 import { keysIn } from '../shared/row-name.ts';
-import { changesLost, openCursor, storedCursor } from '../shared/source-cursor.ts';
-import { migratedSource, readOnlySource, schemaOnlySource } from '../shared/source-errors.ts';
+import { openCursor, storedCursor } from '../shared/source-cursor.ts';
+import {
+  type ChangeLoss,
+  changesLost,
+  migratedSource,
+  missedChanges,
+  otherHistory,
+  readOnlySource,
+} from '../shared/source-errors.ts';
 import type { SqlConnection, SqlDatabase, SqlResult } from '../shared/sql-database.ts';
 import { type DescribedTables, describeEach } from '../shared/suspended-tables.ts';
 import type { TableMapping } from '../shared/table-options.ts';
@@ -36,7 +43,14 @@ import { withConnection } from '../shared/transaction.ts';
 import { UnreadableRows } from '../shared/unreadable-rows.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { quoteMysqlText } from './mysql-catalog.ts';
-import { adoptReaders, createTables, MysqlInstaller, removeReader } from './mysql-installer.ts';
+import {
+  ADOPTED,
+  adoptReaders,
+  createTables,
+  hasTable,
+  MysqlInstaller,
+  removeReader,
+} from './mysql-installer.ts';
 import {
   isIntact,
   type MysqlLayouts,
@@ -50,13 +64,16 @@ import { type MysqlTable, readMysqlTable } from './mysql-source-table.ts';
 import { LOCK_WAIT_TIMEOUT, objectToHiddenLocks } from './mysql-table-lock.ts';
 import { GAP, MYSQL_TABLES, type MysqlTrigger, planTriggers } from './mysql-triggers.ts';
 import { OtherReaders } from './other-readers.ts';
-import { isSchemaOnly } from './schema-only.ts';
 import { STOP_WRITERS_OTHERWISE, writeOwnTables, writeSource } from './write-source.ts';
 
 interface MysqlCursor extends MysqlLayouts {
   readonly mysqlReader: string;
   /** How many batches this reader has deleted when the sink has everything up to here. */
   readonly done: number;
+  /** The id of the last change record of that batch. 0.8.0 stored neither this nor `schema`. */
+  readonly last?: string | undefined;
+  /** The name of the database. */
+  readonly schema?: string | undefined;
   readonly unreadable?: readonly RejectedRow[] | undefined;
 }
 
@@ -91,6 +108,8 @@ export class MysqlSource implements ChangeSource {
   /** The result of `readDefinitions` before the tables were last found unchanged. */
   #definitions: string | undefined;
   #cursor: MysqlCursor | undefined;
+  /** The reader that was last opened. The next new one replaces it, because its cursor is gone. */
+  #lastReader: string | undefined;
   /** The records of the last batch, and its number. The sink has their rows at the next call. */
   #delivered: { readonly ids: readonly string[]; readonly done: number } | undefined;
 
@@ -191,11 +210,8 @@ export class MysqlSource implements ChangeSource {
     const known = storedCursor(database, cursor, readCursor);
     const reader = known?.mysqlReader ?? randomBytes(8).toString('hex');
     const done = await writeSource(database, signal, async (connection) => {
-      if (known !== undefined && (await isSchemaOnly(connection, this.#tables, reader, known))) {
-        throw schemaOnlySource(database);
-      }
-      await createTables(connection);
       if (known !== undefined) return writeOwnTables(database, resume(connection, known));
+      await createTables(connection);
       await adoptReaders(connection);
       const text = 'insert into coxswain_reader (id, stream) values (?, ?)';
       await connection.query(text, [reader, stream]);
@@ -206,14 +222,13 @@ export class MysqlSource implements ChangeSource {
     const abandon = (id = reader) =>
       writeSource(database, signal, (each) => removeReader(each, id)).catch(() => undefined);
     // The target no longer has the cursor of this process's earlier reader, and nobody else does.
-    if (known === undefined && this.#cursor !== undefined) await abandon(this.#cursor.mysqlReader);
-    if (typeof done === 'string') {
-      await abandon();
-      throw changesLost(database, done);
-    }
+    if (known === undefined && this.#lastReader !== undefined) await abandon(this.#lastReader);
+    this.#lastReader = reader;
+    if (typeof done !== 'number') throw changesLost(database, done);
     try {
-      const { incomplete, layouts, traits } = await this.#install(reader, known, options, signal);
-      this.#cursor = { mysqlReader: reader, done, layouts, traits };
+      const { incomplete, ...installed } = await this.#install(reader, known, options, signal);
+      const { layouts } = installed;
+      this.#cursor = { mysqlReader: reader, done, ...installed };
       this.#delivered = undefined;
       this.#size.reset();
       const complete = Object.keys(layouts).filter((name) => !incomplete.includes(name));
@@ -236,7 +251,7 @@ export class MysqlSource implements ChangeSource {
     known: MysqlCursor | undefined,
     { isPartial = false }: DescribeOptions,
     signal: AbortSignal,
-  ): Promise<MysqlLayouts & Pick<OpenedSource, 'incomplete'>> {
+  ): Promise<MysqlLayouts & Pick<MysqlCursor, 'schema'> & Pick<OpenedSource, 'incomplete'>> {
     const { database } = this.#options;
     const read = () =>
       withConnection(database, signal, (each) => readState(each, this.#tables, reader));
@@ -267,7 +282,7 @@ export class MysqlSource implements ChangeSource {
     const incomplete = tables.filter(
       (table) => !known || !intact.includes(table) || mayLackRows(table, known),
     );
-    return { layouts, traits, incomplete: incomplete.map(({ shape }) => shape.name) };
+    return { layouts, traits, schema, incomplete: incomplete.map(({ shape }) => shape.name) };
   }
 
   async read(signal: AbortSignal): Promise<ChangedRows> {
@@ -288,7 +303,7 @@ export class MysqlSource implements ChangeSource {
       if (rows.length > 0) this.#delivered = { ids: rows.map(([id]) => String(id)), done };
       return {
         changes,
-        to: this.#write({ ...this.#cursor, done }),
+        to: this.#write({ ...this.#cursor, done, last: rows.at(-1)?.[0] ?? undefined }),
         isComplete: isComplete && gaps.length === 0,
         ageMs: Number(rows[0]?.[3] ?? 0),
       };
@@ -479,14 +494,29 @@ function readCursor(text: string): MysqlCursor | undefined {
 }
 
 /** Returns the number of deleted batches, or the reason if changes have been lost. */
-async function resume(connection: SqlConnection, known: MysqlCursor): Promise<number | string> {
-  const done = await readDone(connection, known.mysqlReader);
-  if (done === undefined) return 'this reader was removed, or this is another database';
-  if (done < 0) return 'the table of change records was dropped, or its records were discarded';
-  if (done > known.done) return 'the target was restored to an older state';
-  // The sink may have stored a batch whose records are still here. They are read again.
-  if (done < known.done - 1) return 'the database was restored to an older state';
-  await markSeen(connection, known.mysqlReader);
+async function resume(connection: SqlConnection, known: MysqlCursor): Promise<number | ChangeLoss> {
+  const { last, mysqlReader } = known;
+  const schema = (await connection.query('select database()')).rows[0]?.[0];
+  if (schema !== (known.schema ?? schema)) return otherHistory('this is another database');
+  const hasRecords = await hasTable(connection, 'coxswain_change');
+  // The sink may have stored a batch whose records are still here. They are read again. They are
+  // looked for before the count is read, because an earlier leader may be deleting them.
+  const text = 'select 1 from coxswain_change where id = ?';
+  const isPending =
+    last === undefined || (hasRecords && (await connection.query(text, [last])).count > 0);
+  const hasReaders = await hasTable(connection, 'coxswain_reader');
+  const done = hasReaders ? await readDone(connection, mysqlReader) : undefined;
+  if (done === undefined || done === ADOPTED) {
+    return otherHistory('this is another database, or it was restored, or its reader was removed');
+  }
+  if (done >= 0 && done < known.done - (isPending ? 1 : 0)) {
+    return otherHistory('the database was restored to an older state');
+  }
+  if (done < 0 || !hasRecords) {
+    return missedChanges('the table of change records was dropped, or its records were discarded');
+  }
+  if (done > known.done) return missedChanges('the target was restored to an older state');
+  await markSeen(connection, mysqlReader);
   return done;
 }
 

@@ -4,7 +4,6 @@ import type { SqlConnection } from '../shared/sql-database.ts';
 import { hashText, list } from '../shared/sql-text.ts';
 import type { TargetCatalog } from '../sink/dialect.ts';
 import type { SourceColumn, SourceTable, StoredTable } from '../sink/schema.ts';
-import { definitionMark } from '../sink/table-marks.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { quoteMysqlName, quoteMysqlText, sizesOf } from './mysql-catalog.ts';
 import { readMysqlPartitionColumns } from './mysql-key-advice.ts';
@@ -62,21 +61,8 @@ export class MysqlTarget implements TargetCatalog<MysqlStoredColumn> {
     return String(rows[0]).replace(/ AUTO_INCREMENT=\d+| CHARACTER SET \w+(?= COLLATE)/g, '');
   }
 
-  async readMarks(tables: readonly MysqlTargetTable[]): Promise<readonly (readonly string[])[]> {
-    const identities = await this.#identify(tables);
-    const marks: (readonly string[])[] = [];
-    for (const [at, { sql }] of tables.entries()) {
-      const identity = identities[at] ?? [];
-      const exists = identity.length > 0;
-      marks.push(exists ? [...identity, definitionMark(await this.#readDefinition(sql))] : []);
-    }
-    // An old identity beside a new definition would make the next check see a replaced table.
-    const isSteady = `${await this.#identify(tables)}` === `${identities}`;
-    return isSteady ? marks : this.readMarks(tables);
-  }
-
   /** The time of creation is the second choice, because more kinds of `alter table` change it. */
-  async #identify(tables: readonly MysqlTargetTable[]): Promise<readonly (readonly string[])[]> {
+  async readMarks(tables: readonly MysqlTargetTable[]): Promise<readonly (readonly string[])[]> {
     const connection = this.#connection;
     const server = await readServer(connection);
     const names = tables.map(({ stored }) => ({ schema: server.schema, name: stored.id }));

@@ -9,7 +9,7 @@ import {
   discardRecords,
   type MysqlInstallerOptions,
   READERS,
-  removeReader,
+  retireReader,
 } from './mysql-installer.ts';
 import { writeSource } from './write-source.ts';
 
@@ -17,7 +17,7 @@ import { writeSource } from './write-source.ts';
 const MAX_IDLE_MS = 7 * 86_400_000;
 /** The same for a reader that this one has replaced. A running one reports every ten seconds. */
 const MAX_REPLACED_MS = 30_000;
-const OTHER_READERS = `${READERS} where id <> ?`;
+const OTHER_READERS = `${READERS} and id <> ?`;
 
 export class OtherReaders {
   readonly #options: MysqlInstallerOptions;
@@ -66,7 +66,7 @@ export class OtherReaders {
   async #remove(id: string, stream: string, signal: AbortSignal): Promise<void> {
     const { database, logger } = this.#options;
     try {
-      await writeSource(database, signal, (each) => removeReader(each, id));
+      await writeSource(database, signal, (each) => retireReader(each, id));
     } catch (error) {
       await writeSource(database, signal, (each) => discardRecords(each, id));
       if (this.#stuck.has(id)) return;

@@ -1,7 +1,12 @@
 // Opens a stream: checks the tables, claims the stream at the sink, and continues the source from
 // the cursor that the sink has stored.
 
-import type { DescribeOptions, OpenedSource, SuspendedTable } from '../../contracts/index.ts';
+import type {
+  ChangeSink,
+  DescribeOptions,
+  OpenedSource,
+  SuspendedTable,
+} from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { type ConversionRules, RowConverter } from '../shared/converters.ts';
 import {
@@ -11,13 +16,16 @@ import {
   writeProgress,
 } from '../shared/copy-progress.ts';
 import { sourceErrorKind } from '../shared/source-errors.ts';
+import { foreignRows } from '../sink/ownership.ts';
 import { type AcceptingOptions, raiseObjections } from './objections.ts';
 import { type PreparedTables, prepareTables } from './prepare-tables.ts';
 import { type SessionParts, StreamSession } from './stream-session.ts';
 
 export interface OpenParts extends SessionParts {
-  /** Whether tables are copied again when changes have been lost. */
-  readonly isResynced: boolean;
+  /** Undefined: tables are copied again after lost changes only if the source is still current. */
+  readonly onLost: 'resync' | 'stop' | undefined;
+  /** Whether a new stream needs empty tables. An SQL sink checks that itself, in its claim. */
+  readonly needsEmptySink: boolean;
   readonly converters: ConversionRules;
   readonly accepting: AcceptingOptions;
   /** Tells the open source which other streams this one has replaced, where that matters. */
@@ -50,6 +58,7 @@ export async function openStream(
   if (hasCursor !== undefined) raiseObjections(description, sink, accepting);
   const position = await sink.open(stream, fencingToken, signal);
   raiseObjections(description, sink, accepting);
+  if (position.cursor === undefined && parts.needsEmptySink) await refuseRows(sink, order, signal);
   const opened = await openSource(parts, position.cursor, { isPartial }, signal);
   const { cursor, incomplete } = opened;
   const suspended = [...tables.suspended, ...(opened.uncaptured ?? [])];
@@ -78,8 +87,21 @@ export async function openStream(
   });
 }
 
+async function refuseRows(
+  sink: ChangeSink,
+  tables: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const filled: string[] = [];
+  for (const table of tables) {
+    const keys = await sink.readKeys({ table, after: undefined, limit: 1 }, signal);
+    if (keys.length > 0) filled.push(table);
+  }
+  if (filled.length > 0) throw foreignRows('the target', filled);
+}
+
 async function openSource(
-  { isResynced, logger, source, stream }: OpenParts,
+  { logger, onLost, source, stream }: OpenParts,
   cursor: string | undefined,
   options: DescribeOptions,
   signal: AbortSignal,
@@ -88,7 +110,13 @@ async function openSource(
     return await source.open(cursor, stream, signal, options);
   } catch (error) {
     const isLost = error instanceof CoxswainError && error.code === 'ERR_COMPACTED';
-    if (!isLost || !isResynced || sourceErrorKind(error) === 'schema only') throw error;
+    if (!isLost || onLost === 'stop') throw error;
+    if (onLost === undefined && sourceErrorKind(error) !== 'still current') {
+      const risk = 'The target may have rows that this source lacks, so the stream has stopped';
+      const remedy =
+        "Check the option from; to copy this source anyway, pass onLost: 'resync' once";
+      throw new CoxswainError('ERR_COMPACTED', `${error.message}. ${risk}. ${remedy}`);
+    }
     logger.warn({ stream }, `all tables are copied again: ${error.message}`);
     return source.open(undefined, stream, signal, options);
   }

@@ -67,6 +67,7 @@ const PAUSED_MS = 3_600_000;
 const FINAL: readonly string[] = [
   'ERR_FENCED',
   'ERR_COMPACTED',
+  'ERR_CUT_OVER',
   'ERR_INVALID_OPTION',
   'ERR_INVARIANT',
 ];
@@ -399,13 +400,15 @@ export class TableSync implements AsyncDisposable {
   /**
    * Resolves when the application can move to the target: it has caught up, every row is equal, and
    * its sequences are set. Stop the source's writers first. It rejects with ERR_CUT_OVER while they
-   * write, and if rows are rejected or differ. Whatever else the target lacks is in `warnings`,
-   * unless `strict` is true. The replication continues until you end it.
+   * write, if rows are rejected or differ, and for whatever else the application would miss. When
+   * it resolves, the stream is closed, and an SQL target refuses further streams for these tables.
    */
-  cutOver(options: CutOverOptions = {}): Promise<CutOverReport> {
+  async cutOver(options: CutOverOptions = {}): Promise<CutOverReport> {
     const work = async (signal: AbortSignal) =>
       cutOver(this.#access('sync.cutOver', signal, ENDS_CUT_OVER), options);
-    return this.#requests.limit('sync.cutOver', options, work, CUT_OVER_RULES);
+    const report = await this.#requests.limit('sync.cutOver', options, work, CUT_OVER_RULES);
+    if (options.dryRun !== true) await this.close();
+    return report;
   }
 
   #access(call: string, signal: AbortSignal, givesUp: GivesUp): StreamAccess {
@@ -430,6 +433,7 @@ export class TableSync implements AsyncDisposable {
       signal,
       run: (work) => this.#request(work, signal, givesUp),
       caughtUp: () => this.#request(undefined, signal, givesUp),
+      end: () => this.#closing.abort(wasClosed('the replication')),
       warn: (message) => logger.warn({ stream }, message),
       blindTables: () => [...new Set(this.status().blindSpots?.map(({ table }) => table))],
       rejected: () => this.rejected(),

@@ -6,6 +6,7 @@ import type {
   FreeSequence,
   KeyRange,
   KeyRanges,
+  MaterializedView,
   Numbering,
   ProbedTable,
   RangeChecksum,
@@ -41,8 +42,9 @@ const OPEN_WRITES = `
   limit 1`;
 
 /**
- * The foreign keys from and to the tables $1, each with a query for the rows without a parent. From
- * version 18, a key may also be unenforced, or refer to a period.
+ * The foreign keys from and to the tables $1, each with a query for the rows without a parent. Old
+ * rows may break a key that is `not valid`. From version 18, a key may also be unenforced, or
+ * refer to a period.
  */
 const FOREIGN_KEYS = `
   with family as (select unnest($1::oid[]) as oid union
@@ -61,10 +63,19 @@ const FOREIGN_KEYS = `
     from unnest(k.conkey, k.confkey) u(child, parent)
       join pg_attribute c on (c.attrelid, c.attnum) = (k.conrelid, u.child)
       join pg_attribute p on (p.attrelid, p.attnum) = (k.confrelid, u.parent)) x
-  where k.contype = 'f' and k.conparentid = 0
+  where k.contype = 'f' and k.conparentid = 0 and k.convalidated
     and (k.conrelid in (select oid from family) or k.confrelid in (select oid from family))
     and not (to_jsonb(k) @> '{"conperiod": true}' or to_jsonb(k) @> '{"conenforced": false}')
   order by k.conname`;
+
+/** The size shows whether a view has rows, and needs no right on it. */
+const MATERIALIZED_VIEWS = `
+  select nullif(n.nspname, current_schema()), c.relname, c.oid::regclass, c.relispopulated,
+    pg_relation_size(c.oid) > 0
+  from pg_class c join pg_namespace n on n.oid = c.relnamespace
+  where c.relkind = 'm' and not exists (select from pg_depend
+    where deptype = 'e' and (classid, objid) = ('pg_class'::regclass, c.oid))
+  order by n.nspname, c.relname`;
 
 /** Unlike `BEGIN_READING`, it lets the planner read and join whole tables. */
 const BEGIN_SCANNING = 'begin read only; set local row_security = off';
@@ -126,6 +137,16 @@ export class PostgresProbe implements DatabaseProbe {
 
   advanceFreeSequence(sequence: FreeSequence, signal: AbortSignal): Promise<string | undefined> {
     return withConnection(this.#database, signal, (each) => advanceFreeSequence(each, sequence));
+  }
+
+  readMaterializedViews(signal: AbortSignal): Promise<readonly MaterializedView[]> {
+    return withConnection(this.#database, signal, async (connection) => {
+      const { rows } = await connection.query(MATERIALIZED_VIEWS);
+      return rows.map(([schema, name, sql, isPopulated, hasRows]): MaterializedView => {
+        const content = isPopulated === 't' ? (hasRows === 't' ? 'rows' : 'empty') : 'none';
+        return { schema: schema ?? undefined, name: `${name}`, sql: `${sql}`, content };
+      });
+    });
   }
 
   readLargeObjects(signal: AbortSignal): Promise<RangeChecksum> {

@@ -43,11 +43,20 @@ export interface Numbering {
   readonly grant?: string | undefined;
 }
 
-/** A sequence from which no column takes its default, so the application calls it itself. */
-export interface FreeSequence extends Numbering {
+export interface SchemaObject {
   readonly name: string;
   /** Undefined for the current schema. */
   readonly schema: string | undefined;
+}
+
+/** A sequence from which no column takes its default, so the application calls it itself. */
+export interface FreeSequence extends Numbering, SchemaObject {}
+
+export interface MaterializedView extends SchemaObject {
+  /** Quoted. */
+  readonly sql: string;
+  /** `none`: it has never been refreshed, and cannot be read. */
+  readonly content: 'none' | 'empty' | 'rows';
 }
 
 /** A foreign key, with a query for the rows that break it. */
@@ -74,6 +83,7 @@ export interface DatabaseProbe {
   readFreeSequences?(signal: AbortSignal): Promise<readonly FreeSequence[]>;
   /** Moves the sequence of that name forward. Returns the reason if that is not possible. */
   advanceFreeSequence?(sequence: FreeSequence, signal: AbortSignal): Promise<string | undefined>;
+  readMaterializedViews?(signal: AbortSignal): Promise<readonly MaterializedView[]>;
   /** A checksum of the ids of the large objects. */
   readLargeObjects?(signal: AbortSignal): Promise<RangeChecksum>;
   /** The foreign keys from and to these tables. */

@@ -1,11 +1,6 @@
 // The checks of its cursor that every source makes.
 import { CoxswainError } from '../../errors.ts';
-
-/** A source cannot continue from its cursor, so the stream copies its tables again. */
-export function changesLost({ label }: { readonly label: string }, reason: string): CoxswainError {
-  const message = `${label}: changes since the last batch are lost: ${reason}`;
-  return new CoxswainError('ERR_COMPACTED', message);
-}
+import { changesLost, otherHistory } from './source-errors.ts';
 
 /** Returns the cursor of a source, which has none before it is opened. */
 export function openCursor<Cursor>(cursor: Cursor | undefined): Cursor {
@@ -21,6 +16,6 @@ export function storedCursor<Cursor>(
 ): Cursor | undefined {
   if (text === undefined) return undefined;
   const cursor = read(text);
-  if (cursor === undefined) throw changesLost(database, 'another source wrote it');
+  if (cursor === undefined) throw changesLost(database, otherHistory('another source wrote it'));
   return cursor;
 }

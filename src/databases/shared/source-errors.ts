@@ -4,9 +4,9 @@ import { CoxswainError } from '../../errors.ts';
 /**
  * - `read-only`: the stream waits, but `cutOver` must not, because the application is down.
  * - `migrated`: a table was altered. That is ordinary, and only makes the stream reopen.
- * - `schema only`: changes are lost, but a copy would make things worse.
+ * - `still current`: changes are lost, but the source has everything that the target has.
  */
-type SourceErrorKind = 'read-only' | 'migrated' | 'schema only';
+type SourceErrorKind = 'read-only' | 'migrated' | 'still current';
 
 class SourceCondition extends Error {
   readonly kind: SourceErrorKind;
@@ -38,10 +38,30 @@ export function migratedSource({ label }: { readonly label: string }, fact: stri
   return new CoxswainError('ERR_DATABASE', `${label}: ${fact}`, details);
 }
 
-export function schemaOnlySource({ label }: { readonly label: string }): CoxswainError {
-  const fact = 'this database was made from a dump of the schema, without the rows';
-  const risk = 'so a copy would empty the target';
-  const remedy = 'restore a full dump, or call uninstall() and start the stream again to copy it';
-  const details = { cause: new SourceCondition('schema only') };
-  return new CoxswainError('ERR_COMPACTED', `${label}: ${fact}, ${risk}; ${remedy}`, details);
+/**
+ * Why a source cannot continue from its cursor, however it captures changes. A source is current
+ * only if it is known to be the same database, in a state that is no older than the cursor.
+ */
+export interface ChangeLoss {
+  readonly reason: string;
+  readonly isCurrent: boolean;
+}
+
+/** The source is another database, or may have gone back. The target may have the only copy. */
+export function otherHistory(reason: string): ChangeLoss {
+  return { reason, isCurrent: false };
+}
+
+/** The source has moved on without the stream, so a copy is all that the target needs. */
+export function missedChanges(reason: string): ChangeLoss {
+  return { reason, isCurrent: true };
+}
+
+export function changesLost(
+  { label }: { readonly label: string },
+  { isCurrent, reason }: ChangeLoss,
+): CoxswainError {
+  const message = `${label}: changes since the last batch are lost: ${reason}`;
+  const details = isCurrent ? { cause: new SourceCondition('still current') } : {};
+  return new CoxswainError('ERR_COMPACTED', message, details);
 }

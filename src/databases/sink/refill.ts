@@ -4,7 +4,7 @@ import type { SinkSession } from './dialect.ts';
 import type { Introspection } from './introspect.ts';
 import type { Feed } from './registry.ts';
 import type { StoredColumn } from './schema.ts';
-import { type Marks, readFate, type TableFate } from './table-marks.ts';
+import { isReplaced, type Marks } from './table-marks.ts';
 import { type SinkWork, wait } from './work.ts';
 
 export interface RefillFacts {
@@ -15,7 +15,7 @@ export interface RefillFacts {
   readonly keepsRows: boolean;
   /** Whether empty tables are copied too: `createTables` may have made one that had no mark yet. */
   readonly fillsEmpty: boolean;
-  readonly onFate: (table: string, fate: TableFate) => void;
+  readonly onReplaced: (table: string) => void;
 }
 
 /** Returns the new progress of the copies; undefined if no table needs one. */
@@ -23,17 +23,18 @@ export function* planRefills<Column extends StoredColumn>(
   session: SinkSession<Column>,
   { tables }: Introspection<Column>,
   progress: string | undefined,
-  { before, fillsEmpty, keepsRows, marks, onFate }: RefillFacts,
+  { before, fillsEmpty, keepsRows, marks, onReplaced }: RefillFacts,
 ): SinkWork<string | undefined> {
   const replaced: string[] = [];
   const empty: string[] = [];
   const known = new Map(before.map((feed) => [feed.table, feed.marks ?? []]));
   for (const table of tables) {
-    const fate = yield* readFate(session, table, known, marks);
-    onFate(table.sql, fate);
-    if (fate === 'replaced') replaced.push(table.name);
-    else if (fillsEmpty && (yield* wait(session.rows.readLastKey(table))) === undefined)
+    if (isReplaced(table.stored.id, known, marks)) {
+      onReplaced(table.sql);
+      replaced.push(table.name);
+    } else if (fillsEmpty && (yield* wait(session.rows.readLastKey(table))) === undefined) {
       empty.push(table.name);
+    }
   }
   if (replaced.length + empty.length === 0) return undefined;
   const filling = beginCopies(readProgress(progress), empty, 'rows');

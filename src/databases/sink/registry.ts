@@ -31,19 +31,36 @@ export interface RegistryEntry {
   readonly claims?: number | undefined;
 }
 
+/** After a cutover, these tables belong to the application. The record outlasts its stream. */
+export interface CutOverRecord {
+  readonly stream: string;
+  /** In ms since 1970. */
+  readonly atMs: number;
+  readonly feeds: readonly Feed[];
+}
+
 export interface Registry {
   readonly entries: readonly RegistryEntry[];
   /** Streams that only earlier builds have opened. */
   readonly unregistered: readonly string[];
+  /** By the names of their rows. */
+  readonly cutOvers: ReadonlyMap<string, CutOverRecord>;
 }
 
-export const NO_STREAMS: Registry = { entries: [], unregistered: [] };
+export const NO_STREAMS: Registry = { entries: [], unregistered: [], cutOvers: new Map() };
+
+export function isEmpty({ cutOvers, entries, unregistered }: Registry): boolean {
+  return entries.length + unregistered.length + cutOvers.size === 0;
+}
 
 /** The names of the two streams of two-way tables begin with this. Only they may form a loop. */
 export const TWO_WAY_PREFIX = 'coxswain two-way ';
 
 /** Targets store this prefix, so it must not change. */
 const PREFIX = 'coxswain register ';
+
+/** 0.8.0 takes such a row for a stream of other tables, and so keeps it. */
+const CUT_OVER_PREFIX = 'coxswain cut over: ';
 
 /** The name of the row that holds the entry of a stream. */
 export function entryName(stream: string): string {
@@ -64,6 +81,12 @@ export function writeEntry(entry: RegistryEntry): string {
   return toAscii(JSON.stringify(entry));
 }
 
+/** Returns the name of the record's row, and its text. */
+export function writeCutOver(record: CutOverRecord): readonly [name: string, text: string] {
+  const text = toAscii(JSON.stringify(record));
+  return [CUT_OVER_PREFIX + hashText(text), text];
+}
+
 /** Escapes all other characters in the way that JSON does. */
 export function toAscii(text: string): string {
   const escaped = (unit: string) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
@@ -73,7 +96,12 @@ export function toAscii(text: string): string {
 export function readRegistry(rows: CursorRows): Registry {
   const streams = new Set([...rows.keys()].filter((name) => !isEntryName(name)));
   const entries: RegistryEntry[] = [];
+  const cutOvers = new Map<string, CutOverRecord>();
   for (const [name, text] of rows) {
+    if (name.startsWith(CUT_OVER_PREFIX) && text !== undefined) {
+      cutOvers.set(name, JSON.parse(text));
+      streams.delete(name);
+    }
     if (!isEntryName(name) || text === undefined) continue;
     // A dialect may store a long name as its start and its hash.
     const entry: RegistryEntry = JSON.parse(text);
@@ -83,7 +111,7 @@ export function readRegistry(rows: CursorRows): Registry {
       : [...streams].find((stream) => stream.endsWith(hash));
     if (stored !== undefined && streams.delete(stored)) entries.push(entry);
   }
-  return { entries, unregistered: [...streams] };
+  return { entries, unregistered: [...streams], cutOvers };
 }
 
 /** The addresses of all tables whose rows reach `table`, by the registry of its database. */
@@ -92,14 +120,14 @@ export function upstreamOf({ entries }: Registry, table: string): readonly strin
   return [...new Set(feeds.flatMap(({ source, upstream }) => [source, ...upstream]))];
 }
 
-function isSameFeed(one: Feed, other: Feed): boolean {
+export function isSameFeed(one: Feed, other: Feed): boolean {
   const idOf = ({ constants, filter, source, table }: Feed) =>
     JSON.stringify([table, source, filter, constants]);
   return idOf(one) === idOf(other);
 }
 
 /** Whether a constant separates the rows of two feeds, even in a column that ignores case. */
-function areApart({ constants = [] }: Feed, other: Feed): boolean {
+export function areApart({ constants = [] }: Feed, other: Feed): boolean {
   const fold = (value: string) => value.trim().toLowerCase();
   const theirs = new Map(other.constants);
   return constants.some(([column, value]) => fold(theirs.get(column) ?? value) !== fold(value));

@@ -34,6 +34,7 @@ import {
   targetName,
 } from './introspect.ts';
 import { refuseSameNames, sourceTables } from './match-table.ts';
+import { type OwnershipFacts, refuseCutOver, refuseForeignRows } from './ownership.ts';
 import {
   checkConstraints,
   checkMeanings,
@@ -48,6 +49,7 @@ import {
   type Feed,
   findFormerLists,
   findRivals,
+  isEmpty,
   NO_STREAMS,
   type Registry,
   writeEntry,
@@ -55,7 +57,6 @@ import {
 import type { SourceInspector, StoredColumn, WriteMode } from './schema.ts';
 import { decideClaim } from './stream-rules.ts';
 import { StreamWriter } from './stream-writer.ts';
-import { type TableFate, warnOfFate } from './table-marks.ts';
 import { type SinkWork, wait } from './work.ts';
 import { chooseMode, type ModeFacts, objectToMode } from './write-mode.ts';
 
@@ -71,8 +72,8 @@ export interface SqlSinkOptions {
   readonly takeOver: boolean;
   readonly createTables?: boolean | undefined;
   readonly writeAs?: WriteMode | undefined;
-  /** Whether rows that only the target has are kept. */
-  readonly keepsRows?: boolean | undefined;
+  /** What becomes of rows that only the target has. Undefined: a new table must have none. */
+  readonly deletes?: 'sweep' | 'keep' | undefined;
   /** Whether the rows have versions, and an opposite stream may exist. */
   readonly isTwoWay?: boolean | undefined;
   readonly logger: Logger;
@@ -120,9 +121,10 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     if (this.#schema === undefined) return [];
     const dialect = this.#dialect;
     const facts = this.#modeFacts;
-    const rivals = this.#options.keepsRows
-      ? []
-      : checkRivals(dialect, this.#schema, this.#registry, this.#stream?.name);
+    const rivals =
+      this.#options.deletes === 'keep'
+        ? []
+        : checkRivals(dialect, this.#schema, this.#registry, this.#stream?.name);
     const triggers = objectToMode(dialect.label, chooseMode(facts), facts);
     return [
       ...triggers,
@@ -225,6 +227,14 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
 
   async hasCursor(stream: string, signal: AbortSignal): Promise<boolean> {
     const hasCursor = await this.#lookUp(stream, signal);
+    const schema = this.#schema;
+    // The claim decides. This only keeps a mistake from installing anything. A stream that was cut
+    // over passes, so that it can still be uninstalled.
+    if (schema !== undefined && !this.#options.isTwoWay) {
+      const owners = this.#ownership(stream, hasCursor);
+      if (!hasCursor) refuseCutOver(schema, owners);
+      await this.#dialect.transact('read', signal, (it) => refuseForeignRows(it, schema, owners));
+    }
     const facts = this.#modeFacts;
     const { source } = this.#options;
     // This may read whole tables of the source, and an existing stream lists such rows as rejected.
@@ -232,6 +242,11 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       ? []
       : await checkConstraints(this.#dialect, facts, source, signal);
     return hasCursor;
+  }
+
+  #ownership(stream: string, hasCursor: boolean): OwnershipFacts {
+    const { deletes } = this.#options;
+    return { database: this.#dialect.label, stream, hasCursor, registry: this.#registry, deletes };
   }
 
   /** Earlier builds have always written as the origin. */
@@ -290,7 +305,8 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     token: number | undefined,
   ): SinkWork<{ readonly position: StreamPosition; readonly writer: StreamWriter<Column> }> {
     const { catalog, streams } = session;
-    const { createTables, install, keepsRows = false, logger, takeOver, writeAs } = this.#options;
+    const { createTables, deletes, install, logger, takeOver, writeAs } = this.#options;
+    const keepsRows = deletes === 'keep';
     yield* wait(streams.addCursor(stream));
     const stored = yield* wait(streams.readCursor(stream, true));
     const cursor = stored?.cursor;
@@ -304,6 +320,11 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     });
     yield* wait(streams.setFence(stream, claim.fencingToken));
     this.#learn(stream, cursor !== undefined, registry);
+    if (!this.#options.isTwoWay) {
+      const owners = this.#ownership(stream, cursor !== undefined);
+      refuseCutOver(schema, owners);
+      yield* refuseForeignRows(session, schema, owners);
+    }
     const mode = chooseMode(this.#modeFacts);
     if (install) yield* wait(catalog.setMarks?.(schema.tables, stream));
     const found = yield* wait(catalog.readMarks(schema.tables, stream));
@@ -324,7 +345,6 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       claim,
       mode,
       keepsRows,
-      install,
       marks,
       logger,
     });
@@ -334,7 +354,10 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       marks,
       keepsRows,
       fillsEmpty: createTables === true,
-      onFate: (table: string, fate: TableFate) => warnOfFate(logger, database, table, fate),
+      onReplaced: (table: string) => {
+        const fact = 'was replaced or rebuilt, and is copied again';
+        logger.warn({ table }, `${database}: table ${table} ${fact}`);
+      },
     };
     const planned =
       cursor === undefined
@@ -401,9 +424,10 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     return writer.checkPosition(cursor, signal);
   }
 
-  /** Runs `work`, whose `alter table` must not make a table look replaced. */
-  keepMarks<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T> {
-    return this.#writer?.keepMarks(work, signal) ?? work();
+  recordCutOver(atMs: number, signal: AbortSignal): Promise<void> {
+    const writer = this.#writer;
+    if (writer === undefined) throw misuse('recordCutOver', 'open');
+    return this.#dialect.transact('origin', signal, (each) => writer.recordCutOver(each, atMs));
   }
 
   /** A sweep would delete the rows of another source, so a table that has two shows no keys. */
@@ -471,8 +495,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       const stored = yield* wait(streams.readCursor(stream, true));
       yield* wait(streams.removeStream(stream));
       yield* wait(streams.removeStream(entryName(stream)));
-      const { entries, unregistered } = yield* loadRegistry(streams);
-      if (entries.length + unregistered.length === 0) yield* wait(streams.uninstall());
+      if (isEmpty(yield* loadRegistry(streams))) yield* wait(streams.uninstall());
       return stored?.cursor;
     });
   }

@@ -13,35 +13,27 @@ import {
   unpackChanges,
 } from '../shared/packed-rows.ts';
 import { planSteps } from '../shared/steps.ts';
-import { hasLostTrait } from '../shared/table-traits.ts';
 import type { RowRefusal } from './attempts.ts';
 import { needsReadBack, type RejectedCounts, updateRejected, writeSteps } from './batch-writer.ts';
 import type { SinkDialect, SinkSession, StreamStore, WriteFault } from './dialect.ts';
 import { type Introspection, introspect, loadRegistry } from './introspect.ts';
 import { NewRows } from './new-rows.ts';
-import { entryName, findRivals, guessRivals, writeEntry } from './registry.ts';
+import { findRivals, guessRivals, writeCutOver } from './registry.ts';
 import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
 import { explainRefusedMove, type SinkClaim } from './stream-rules.ts';
-import { type Marks, readFate, type TableFate, warnOfFate } from './table-marks.ts';
+import { isReplaced, type Marks } from './table-marks.ts';
 import { type SinkWork, wait } from './work.ts';
 
 export interface StreamWriterOptions {
   readonly claim: SinkClaim;
   readonly mode: WriteMode;
   readonly keepsRows: boolean;
-  readonly install: boolean;
   /** The marks at the time of the claim. */
   readonly marks: Marks;
   readonly logger: Logger;
 }
 
 type AnyBatch = Batch & PackedBatch;
-
-interface AlteredTable<Column extends StoredColumn> {
-  readonly table: TargetTable<Column>;
-  readonly fate: TableFate;
-  readonly marks: readonly string[];
-}
 
 export class StreamWriter<Column extends StoredColumn> {
   readonly #dialect: SinkDialect<Column>;
@@ -51,8 +43,6 @@ export class StreamWriter<Column extends StoredColumn> {
   readonly #warned = new Set<string>();
   #schema: Introspection<Column>;
   #rejected: RejectedCounts = new Map();
-  /** Undefined during `keepMarks`. */
-  #marks: Marks | undefined;
 
   constructor(
     dialect: SinkDialect<Column>,
@@ -62,7 +52,6 @@ export class StreamWriter<Column extends StoredColumn> {
     this.#dialect = dialect;
     this.#schema = schema;
     this.#options = options;
-    this.#marks = options.marks;
   }
 
   get mode(): WriteMode {
@@ -188,8 +177,6 @@ export class StreamWriter<Column extends StoredColumn> {
     const names = new Set([...batch.changes, ...(batch.packed ?? [])].map(({ table }) => table));
     const touched = this.#schema.tables.filter(({ name }) => names.has(name));
     const isStale = yield* this.#isStale(session, touched);
-    // The rows of this batch would make a new table of another definition look like an altered one.
-    if (isStale) yield* this.#checkMarks(session);
     const { source } = this.#schema;
     const schema = isStale ? yield* introspect(dialect, session, source) : this.#schema;
     const { changes, packed } = this.#choosePacked(schema, batch, isCareful);
@@ -223,106 +210,38 @@ export class StreamWriter<Column extends StoredColumn> {
   }
 
   /** Throws if the target was restored, or a table replaced. The next claim plans the copies. */
-  async checkPosition(cursor: string, signal: AbortSignal): Promise<void> {
-    const known = this.#marks;
-    const { claim, logger } = this.#options;
-    const altered = await this.#dialect.transact('read', signal, (each) =>
-      this.#checkPosition(each, cursor),
-    );
-    if (altered.length === 0 || known === undefined || known !== this.#marks) return;
-    const renewed = await this.#dialect.transact('origin', signal, (each) => this.#renew(each));
-    if (known !== this.#marks) return;
-    this.#marks = new Map([...known, ...renewed]);
-    for (const { fate, table } of altered) warnOfFate(logger, claim.database, table.sql, fate);
+  checkPosition(cursor: string, signal: AbortSignal): Promise<void> {
+    return this.#dialect.transact('read', signal, (each) => this.#checkPosition(each, cursor));
   }
 
-  /** Stores the marks of the altered tables. In SQLite, a rebuilt table needs a new trigger. */
-  *#renew(session: SinkSession<Column>): SinkWork<Marks> {
-    const { claim, install } = this.#options;
-    if (install) yield* wait(session.catalog.setMarks?.(this.#schema.tables, claim.stream));
-    const altered = yield* this.#checkMarks(session);
-    const renewed = new Map(altered.map(({ marks, table }) => [table.stored.id, marks]));
-    yield* this.#storeMarks(session, renewed);
-    return renewed;
-  }
-
-  *#checkPosition(
-    session: SinkSession<Column>,
-    cursor: string,
-  ): SinkWork<readonly AlteredTable<Column>[]> {
-    const { streams } = session;
-    const { claim } = this.#options;
+  *#checkPosition({ catalog, streams }: SinkSession<Column>, cursor: string): SinkWork<void> {
+    const { claim, marks } = this.#options;
     const isInstalled = yield* wait(streams.isInstalled());
     const stored = isInstalled ? yield* wait(streams.readCursor(claim.stream, false)) : undefined;
     if (stored?.cursor !== cursor) {
       throw explainRefusedMove(claim, stored, yield* this.#readClaims(streams));
     }
-    return yield* this.#checkMarks(session);
-  }
-
-  /** Throws if a table was replaced. */
-  *#checkMarks(session: SinkSession<Column>): SinkWork<readonly AlteredTable<Column>[]> {
-    const known = this.#marks;
-    const now = yield* this.#readMarks(session);
-    if (known === undefined || known !== this.#marks) return [];
-    const altered: AlteredTable<Column>[] = [];
-    for (const table of this.#schema.tables) {
-      const fate = yield* readFate(session, table, known, now);
-      if (fate === 'unchanged') continue;
-      if (fate === 'replaced') {
-        const { database } = this.#options.claim;
-        const message = `${database}: table ${table.sql} was dropped, replaced or rebuilt`;
-        throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
-      }
-      altered.push({ table, fate, marks: now.get(table.stored.id) ?? [] });
-    }
-    return altered;
-  }
-
-  *#readMarks({ catalog }: SinkSession<Column>): SinkWork<Marks> {
     const { tables } = this.#schema;
-    const found = yield* wait(catalog.readMarks(tables, this.#options.claim.stream));
-    return new Map(tables.map(({ stored }, at) => [stored.id, found[at] ?? []]));
+    const found = yield* wait(catalog.readMarks(tables, claim.stream));
+    const now = new Map(tables.map((table, at) => [table.stored.id, found[at] ?? []]));
+    const replaced = tables.find((table) => isReplaced(table.stored.id, marks, now));
+    if (replaced === undefined) return;
+    const message = `${claim.database}: table ${replaced.sql} was dropped, replaced or rebuilt`;
+    throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
   }
 
-  /** Runs `work`, which may alter tables, and accepts the marks that intact tables get by that. */
-  async keepMarks<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T> {
-    const read = () => this.#dialect.transact('read', signal, (each) => this.#readMarks(each));
-    const before = await read();
-    let marks = this.#marks;
-    if (marks === undefined) return work();
-    this.#marks = undefined;
-    try {
-      const result = await work();
-      const known = marks;
-      const renewed = new Map(
-        [...(await read())].filter(
-          ([id, now]) =>
-            now.length > 0 &&
-            !isReplaced(id, known, before) &&
-            hasLostTrait(known.get(id) ?? [], now),
-        ),
-      );
-      if (renewed.size === 0) return result;
-      await this.#dialect.transact('origin', signal, (each) => this.#storeMarks(each, renewed));
-      marks = new Map([...known, ...renewed]);
-      return result;
-    } finally {
-      this.#marks = marks;
+  /** Records that the tables belong to the application now. Every later claim is refused. */
+  *recordCutOver({ streams }: SinkSession<Column>, atMs: number): SinkWork<void> {
+    const { claim } = this.#options;
+    const { fencingToken, stream } = claim;
+    const stored = yield* wait(streams.readCursor(stream, true));
+    if (stored?.fence !== fencingToken) {
+      throw explainRefusedMove(claim, stored, yield* this.#readClaims(streams));
     }
-  }
-
-  /** A later claim has stored marks of its own. */
-  *#storeMarks({ streams }: SinkSession<Column>, marks: Marks): SinkWork<void> {
-    const { claims, stream } = this.#options.claim;
-    yield* wait(streams.readCursor(stream, true));
-    const entry = (yield* loadRegistry(streams)).entries.find((each) => each.stream === stream);
-    if (entry?.claims !== claims) return;
-    const feeds = entry.feeds.map((feed) => ({
-      ...feed,
-      marks: marks.get(feed.table) ?? feed.marks,
-    }));
-    yield* wait(streams.setProgress(entryName(stream), writeEntry({ ...entry, feeds })));
+    const feeds = [...this.#schema.feeds.values()];
+    const [name, text] = writeCutOver({ stream, atMs, feeds });
+    yield* wait(streams.addCursor(name));
+    yield* wait(streams.setProgress(name, text));
   }
 
   /** A column that has become narrower, or a new trigger, would change rows without an error. */
@@ -417,8 +336,4 @@ function* writePacked<Column extends StoredColumn>(
       }
     }
   }
-}
-
-function isReplaced(table: string, known: Marks, now: Marks): boolean {
-  return hasLostTrait(known.get(table) ?? [], now.get(table) ?? []);
 }

@@ -1,5 +1,4 @@
 // The readers of a source in SQLite. They share the triggers of each table.
-import { randomBytes } from 'node:crypto';
 import type { Clock } from '../../contracts/index.ts';
 import { type ReaderRegistry, readerOf } from '../shared/reader-registry.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
@@ -32,7 +31,7 @@ export function sqliteReaders(database: SqliteDatabase, clock: Clock): ReaderReg
   };
 }
 
-function hasReaders(connection: SqliteConnection): boolean {
+export function hasReaders(connection: SqliteConnection): boolean {
   return connection.select('select 1 as c0 from sqlite_schema where name = ?', [READER]).length > 0;
 }
 
@@ -47,16 +46,4 @@ export function dropUnused(connection: SqliteConnection, tables: readonly string
   for (const table of tables.filter((name) => !used.has(name))) {
     for (const name of readTriggers(connection, table)) connection.execute(`drop trigger ${name}`);
   }
-}
-
-/**
- * The last reader takes its table along, so an empty one has come with the schema. The ids of all
- * readers of such a database end with the same suffix, by which the streams of the original still
- * recognise it. Returns a new suffix if there is no reader yet, and '' for any other database.
- */
-export function readSchemaSuffix(connection: SqliteConnection): string {
-  if (!hasReaders(connection)) return '';
-  const ids = readIds(connection);
-  if (ids.length === 0) return `@${randomBytes(4).toString('hex')}`;
-  return /@\w+/.exec(ids.join())?.[0] ?? '';
 }

@@ -27,8 +27,14 @@ import { MAX_BATCH_RECORDS } from '../shared/batch-limits.ts';
 import { IdleReaders } from '../shared/idle-readers.ts';
 import { PageSize } from '../shared/page-size.ts';
 import { keysIn } from '../shared/row-name.ts';
-import { changesLost, openCursor, storedCursor } from '../shared/source-cursor.ts';
-import { migratedSource, schemaOnlySource } from '../shared/source-errors.ts';
+import { openCursor, storedCursor } from '../shared/source-cursor.ts';
+import {
+  type ChangeLoss,
+  changesLost,
+  migratedSource,
+  missedChanges,
+  otherHistory,
+} from '../shared/source-errors.ts';
 import { type DescribedTables, suspend } from '../shared/suspended-tables.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import { hasLostTrait, mappingTrait, type TableTraits, traitsOf } from '../shared/table-traits.ts';
@@ -36,7 +42,7 @@ import { UnreadableRows } from '../shared/unreadable-rows.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
 import { inSqlite, writeSqliteSource } from './sqlite-error.ts';
 import { readLastKey } from './sqlite-keys.ts';
-import { dropUnused, READERS, readSchemaSuffix, sqliteReaders } from './sqlite-readers.ts';
+import { dropUnused, hasReaders, READERS, sqliteReaders } from './sqlite-readers.ts';
 import {
   readByKey,
   readRecorded,
@@ -163,19 +169,16 @@ export class SqliteSource implements ChangeSource {
   ): Promise<OpenedSource> {
     const known = storedCursor(this.#options.database, cursor, readCursor);
     const opened = await this.#run('write', signal, (connection) => {
-      const suffix = readSchemaSuffix(connection);
+      this.#lastReader = known?.sqliteReader ?? this.#lastReader;
+      const loss = known && findLoss(connection, known);
+      if (loss !== undefined) return loss;
       const captures = this.#install(connection);
-      if (known !== undefined && isSchemaOnly(connection, known, captures, suffix)) {
-        throw schemaOnlySource(this.#options.database);
-      }
-      const names = this.#tables.map(({ name }) => name);
-      const next = known
-        ? this.#resume(connection, known, names)
-        : this.#begin(connection, stream, JSON.stringify(names), suffix);
-      return typeof next === 'string' ? next : { ...next, captures };
+      const names = JSON.stringify(this.#tables.map(({ name }) => name));
+      if (known !== undefined) this.#resume(connection, known, names);
+      return { ...(known ?? this.#begin(connection, stream, names)), captures };
     });
-    this.#lastReader = (typeof opened === 'string' ? known : opened)?.sqliteReader;
-    if (typeof opened === 'string') throw changesLost(this.#options.database, opened);
+    if ('reason' in opened) throw changesLost(this.#options.database, opened);
+    this.#lastReader = opened.sqliteReader;
     const traits = Object.fromEntries(
       this.#tables.map(({ mapping }) => [mapping.name, [mappingTrait(mapping)]]),
     );
@@ -241,9 +244,8 @@ export class SqliteSource implements ChangeSource {
     connection: SqliteConnection,
     stream: string,
     names: string,
-    suffix: string,
   ): Omit<SqliteCursor, 'captures'> {
-    const sqliteReader = randomBytes(8).toString('hex') + suffix;
+    const sqliteReader = randomBytes(8).toString('hex');
     connection.run(`delete from ${READER} where id = ?`, [this.#lastReader ?? null]);
     // A cursor is always at a record, which is kept for as long as the cursor may be used.
     connection.run(`insert into ${CHANGE} (tab) values ('')`, []);
@@ -258,23 +260,12 @@ export class SqliteSource implements ChangeSource {
     return { newest: Number(id), at: Number(at) };
   }
 
-  /** Returns the reason if changes have been lost. */
-  #resume(
-    connection: SqliteConnection,
-    known: SqliteCursor,
-    names: readonly string[],
-  ): SqliteCursor | string {
-    const { sqliteReader } = known;
+  #resume(connection: SqliteConnection, { sqliteReader }: SqliteCursor, names: string): void {
     const reader = `select tables as c0 from ${READER} where id = ?`;
     const [listed] = connection.select(reader, [sqliteReader]);
-    if (listed === undefined) return 'this reader was removed, or this is another database';
-    if (hasRecords(connection, known)) {
-      const update = `update ${READER} set tables = ?, seen_at = julianday('now') where id = ?`;
-      connection.run(update, [JSON.stringify(names), sqliteReader]);
-      if (this.#options.install) dropUnused(connection, JSON.parse(String(listed[0])));
-      return known;
-    }
-    return 'this database or the target was restored to an older state';
+    const update = `update ${READER} set tables = ?, seen_at = julianday('now') where id = ?`;
+    connection.run(update, [names, sqliteReader]);
+    if (this.#options.install) dropUnused(connection, JSON.parse(String(listed?.[0])));
   }
 
   async read(signal: AbortSignal): Promise<ChangedRows> {
@@ -442,16 +433,21 @@ function hasRecords(connection: SqliteConnection, { at, newest, note }: SqliteCu
   return timeOf(newest) === at && (note === newest || timeOf(note) !== undefined);
 }
 
-/** Whether the database has the triggers that the cursor names, but came without any reader. */
-function isSchemaOnly(
-  connection: SqliteConnection,
-  { captures, sqliteReader }: SqliteCursor,
-  now: SqliteCursor['captures'],
-  suffix: string,
-): boolean {
-  if (sqliteReader.endsWith(suffix)) return false;
-  const isListed = connection.select(`${READERS} where id = ?`, [sqliteReader]).length > 0;
-  return !isListed && Object.entries(now).some(([table, capture]) => captures[table] === capture);
+function findLoss(connection: SqliteConnection, known: SqliteCursor): ChangeLoss | undefined {
+  const text = `select released as c0 from ${READER} where id = ?`;
+  const [reader] = hasReaders(connection) ? connection.select(text, [known.sqliteReader]) : [];
+  if (reader === undefined) {
+    return otherHistory('this is another database, or it was restored, or its reader was removed');
+  }
+  if (
+    connection.select('select 1 as c0 from sqlite_schema where name = ?', [CHANGE]).length === 0
+  ) {
+    return otherHistory('the table of change records was dropped');
+  }
+  if (hasRecords(connection, known)) return undefined;
+  return Number(reader[0]) > known.note
+    ? missedChanges('the target was restored to an older state')
+    : otherHistory('the database was restored to an older state');
 }
 
 /** Returns undefined for the cursor of another kind of source. */

@@ -12,7 +12,6 @@ import {
   type StoredTable,
   type TargetTable,
 } from '../sink/schema.ts';
-import { definitionMark } from '../sink/table-marks.ts';
 import type { SqliteConnection } from './from-sqlite.ts';
 import type { SqliteIndex } from './sqlite-catalog.ts';
 import { sqliteCodeOf } from './sqlite-error.ts';
@@ -44,11 +43,9 @@ export class SqliteTarget implements TargetCatalog<SqliteStoredColumn> {
 
   readMarks(tables: readonly SqliteTargetTable[], stream: string): readonly (readonly string[])[] {
     const marks = this.#readMarks(stream);
-    const text = "select sql from sqlite_schema where type = 'table' and name = ?";
-    return tables.map(({ stored }) => [
-      ...marks.flatMap(([name, table]) => (table === stored.id ? [name] : [])),
-      ...this.#connection.select(text, [stored.id]).map(([sql]) => definitionMark(String(sql))),
-    ]);
+    return tables.map(({ stored }) =>
+      marks.flatMap(([name, table]) => (table === stored.id ? [name] : [])),
+    );
   }
 
   /**

@@ -4,7 +4,12 @@
 import type { TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { sqlStateOf } from '../shared/database-error.ts';
-import { type FreeSequence, NO_SUCH_SEQUENCE } from '../shared/database-probe.ts';
+import {
+  type DatabaseProbe,
+  type FreeSequence,
+  NO_SUCH_SEQUENCE,
+  type SchemaObject,
+} from '../shared/database-probe.ts';
 import { SqlSink } from '../sink/sql-sink.ts';
 import { bothSides, type StreamAccess } from './stream-access.ts';
 
@@ -18,48 +23,73 @@ export interface SequencePosition {
   readonly last: string;
 }
 
-export interface CarriedOver {
-  readonly sequences: readonly SequencePosition[];
-  readonly warnings: readonly string[];
+/** Something that the application would miss in the target. */
+export interface CutOverFinding {
+  /** The name by which the option `accept` lets it pass, such as `sequence:orders_seq`. */
+  readonly name: string;
+  /** What is wrong, and the remedy. */
+  readonly message: string;
 }
 
-export async function carryOver(
+export interface CarriedOver {
+  readonly sequences: readonly SequencePosition[];
+  readonly findings: readonly CutOverFinding[];
+}
+
+type Check = (
+  access: StreamAccess,
+  shapes: readonly TableShape[],
+) => Promise<readonly CutOverFinding[]>;
+
+/** The checks that change nothing. They may read whole tables. */
+export async function inspectTarget(
+  access: StreamAccess,
+  shapes: readonly TableShape[],
+): Promise<readonly CutOverFinding[]> {
+  return [
+    ...(await checkMisreadings(access)),
+    ...(await attempt('large-objects', checkLargeObjects, access, shapes)),
+    ...(await attempt('views', checkViews, access, shapes)),
+    ...(await attempt('foreign-keys', checkForeignKeys, access, shapes)),
+  ];
+}
+
+export async function advanceSequences(
   access: StreamAccess,
   shapes: readonly TableShape[],
 ): Promise<CarriedOver> {
   const parts: CarriedOver[] = [];
-  const advanceAll = async () => {
-    for (const shape of shapes) parts.push(await advanceSequences(access, shape));
+  for (const shape of shapes) parts.push(await advanceTable(access, shape));
+  const free = await attempt('sequences', advanceFreeSequences, access, shapes);
+  return {
+    sequences: parts.flatMap(({ sequences }) => sequences),
+    findings: [...parts.flatMap(({ findings }) => findings), ...free],
   };
-  // MariaDB and MySQL move a counter with `alter table`.
-  const { signal, sink } = access;
-  await (sink instanceof SqlSink ? sink.keepMarks(advanceAll, signal) : advanceAll());
-  const warnings = parts.flatMap((part) => part.warnings);
-  warnings.push(...(await checkMisreadings(access)));
-  const checks = {
-    'the sequences of no column': advanceFreeSequences,
-    'the large objects': checkLargeObjects,
-    'the foreign keys': checkForeignKeys,
-  };
-  for (const [subject, check] of Object.entries(checks)) {
-    const found = await check(access, shapes).catch(reasonOfRefusal);
-    if (typeof found === 'string') warnings.push(`${subject} could not be checked: ${found}`);
-    else warnings.push(...found);
-  }
-  return { sequences: parts.flatMap((part) => part.sequences), warnings };
 }
 
-async function advanceSequences(
+/** A check that a database refuses is a finding too. */
+async function attempt(
+  subject: string,
+  check: Check,
+  ...args: Parameters<Check>
+): ReturnType<Check> {
+  const found = await check(...args).catch(reasonOfRefusal);
+  if (typeof found !== 'string') return found;
+  const message = `the ${subject.replace('-', ' ')} could not be checked: ${found}`;
+  return [{ name: `unchecked:${subject}`, message }];
+}
+
+async function advanceTable(
   { mappings, probes: { source, target }, signal }: StreamAccess,
   shape: TableShape,
 ): Promise<CarriedOver> {
-  if (target === undefined) return { sequences: [], warnings: [] };
+  if (target === undefined) return { sequences: [], findings: [] };
   const [from, to] = bothSides(shape, mappings);
   const inSource = await source?.readSequences(from, signal);
   // A target may spell a column in another case than the source does.
   const inTarget = [...(await target.readSequences(to, signal)).keys()];
   const used = new Map<string, bigint>();
-  const warnings: string[] = [];
+  const findings: CutOverFinding[] = [];
   for (const [at, name] of to.columns.entries()) {
     const numbering = inSource?.get(from.columns[at] ?? '');
     if (numbering === undefined) continue;
@@ -67,60 +97,108 @@ async function advanceSequences(
       inTarget.find((each) => each === name) ??
       inTarget.find((each) => each.toLowerCase() === name.toLowerCase());
     const subject = `column ${name} of ${to.name}`;
+    const add = (message: string) =>
+      findings.push({ name: `numbering:${to.name}.${name}`, message });
     if (column === undefined) {
       const remedy = 'give it a sequence, or let the application choose its values';
-      warnings.push(`${subject} is numbered in the source, but not in the target; ${remedy}`);
+      add(`${subject} is numbered in the source, but not in the target; ${remedy}`);
     } else if (numbering.grant !== undefined) {
       const fact = `this role cannot read the source's sequence for ${subject}`;
-      warnings.push(`${fact}, so the target may use a number again: ${numbering.grant}`);
+      add(`${fact}, so the target may use a number again: ${numbering.grant}`);
     } else if (numbering.last !== undefined) used.set(column, numbering.last);
   }
   const moved = [...(await target.advanceSequences(to, used, signal))];
   const sequences = moved.map(([column, last]) => ({ table: shape.name, column, last: `${last}` }));
-  return { sequences, warnings };
+  return { sequences, findings };
 }
 
 async function checkMisreadings({
   probes: { target },
   signal,
   sink,
-}: StreamAccess): Promise<readonly string[]> {
-  const warnings: string[] = [];
+}: StreamAccess): Promise<readonly CutOverFinding[]> {
+  const warnings: CutOverFinding[] = [];
   for (const { query, text } of sink instanceof SqlSink ? sink.misreadings : []) {
     const count = query && target?.countRows(`${query} limit 1`, signal).catch(reasonOfRefusal);
-    if ((await count) !== 0) warnings.push(text);
+    if ((await count) !== 0) warnings.push({ name: 'meaning', message: text });
   }
   return warnings;
 }
 
-/** With a list of tables, such a sequence may belong to another application. */
-async function advanceFreeSequences({
-  all,
-  probes: { source, target },
-  signal,
-}: StreamAccess): Promise<readonly string[]> {
-  if (all === undefined || target === undefined) return [];
+/** With a list of tables, the other schemas of the source may belong to other applications. */
+function isMoving(
+  { all }: StreamAccess,
+  shapes: readonly TableShape[],
+  { schema }: SchemaObject,
+): boolean {
+  if (all !== undefined || schema === undefined) return true;
+  return shapes.some(({ fullName }) => fullName.replaceAll('"', '').includes(`${schema}.`));
+}
+
+function nameOf({ name, schema }: SchemaObject): string {
+  return schema === undefined ? name : `${schema}.${name}`;
+}
+
+async function advanceFreeSequences(
+  access: StreamAccess,
+  shapes: readonly TableShape[],
+): Promise<readonly CutOverFinding[]> {
+  const { probes, signal } = access;
+  const { source, target } = probes;
+  if (target === undefined) return [];
   const advance = async (sequence: FreeSequence) => {
     if (sequence.grant !== undefined) return `this role cannot read it: ${sequence.grant}`;
     if (target.advanceFreeSequence === undefined) return NO_SUCH_SEQUENCE;
     return target.advanceFreeSequence(sequence, signal);
   };
-  const warnings: string[] = [];
+  const findings: CutOverFinding[] = [];
   for (const sequence of (await source?.readFreeSequences?.(signal)) ?? []) {
-    const { last, name, schema } = sequence;
     const obstacle = await advance(sequence).catch(reasonOfRefusal);
-    if (obstacle === undefined) continue;
-    const subject = `the sequence ${schema === undefined ? '' : `${schema}.`}${name}`;
-    const position = last === undefined ? '' : ` past ${last}`;
-    warnings.push(`${subject} was not moved${position}, because ${obstacle}`);
+    const isForeign = obstacle === NO_SUCH_SEQUENCE || sequence.grant !== undefined;
+    if (obstacle === undefined || (isForeign && !isMoving(access, shapes, sequence))) continue;
+    const name = nameOf(sequence);
+    const position = sequence.last === undefined ? '' : ` past ${sequence.last}`;
+    const message = `the sequence ${name} was not moved${position}, because ${obstacle}`;
+    findings.push({ name: `sequence:${name}`, message });
   }
-  return warnings;
+  return findings;
+}
+
+/** A view from a dump of the schema cannot be read, and one from a migration has no rows. */
+async function checkViews(
+  access: StreamAccess,
+  shapes: readonly TableShape[],
+): Promise<readonly CutOverFinding[]> {
+  const { probes, signal } = access;
+  if (probes.target === undefined) return [];
+  const read = async (probe: DatabaseProbe | undefined) => {
+    const views = (await probe?.readMaterializedViews?.(signal)) ?? [];
+    return new Map(views.map((view) => [nameOf(view), view]));
+  };
+  const [inSource, inTarget] = [await read(probes.source), await read(probes.target)];
+  const missing = [...inSource].filter(
+    ([name, view]) => !inTarget.has(name) && isMoving(access, shapes, view),
+  );
+  const unfilled = [...inTarget].filter(([name, { content }]) => {
+    const original = inSource.get(name)?.content;
+    return content === 'none' ? original !== 'none' : content === 'empty' && original === 'rows';
+  });
+  const finding = (name: string, problem: string) => ({
+    name: `view:${name}`,
+    message: `the materialized view ${name} ${problem}`,
+  });
+  return [
+    ...missing.map(([name]) => finding(name, 'is missing in the target; create it')),
+    ...unfilled.map(([name, { sql }]) =>
+      finding(name, `has not been filled in the target: refresh materialized view ${sql}`),
+    ),
+  ];
 }
 
 async function checkLargeObjects(
   { all, probes: { source, target }, signal }: StreamAccess,
   shapes: readonly TableShape[],
-): Promise<readonly string[]> {
+): Promise<readonly CutOverFinding[]> {
   const types = shapes.flatMap(({ columns }) => columns.map(({ type }) => type));
   if (all === undefined && !types.some((type) => /^(oid|.*\.lo)(\[\])?$/.test(type))) return [];
   const own = await source?.readLargeObjects?.(signal);
@@ -128,7 +206,8 @@ async function checkLargeObjects(
   const copied = await target?.readLargeObjects?.(signal);
   if (copied?.rows === own.rows && copied.sum === own.sum) return [];
   const fact = `large objects are not replicated, and the source has ${own.rows}`;
-  return [`${fact}; copy them with pg_dump, or store them in a bytea column`];
+  const remedy = 'copy them with pg_dump, or store them in a bytea column';
+  return [{ name: 'large-objects', message: `${fact}; ${remedy}` }];
 }
 
 /**
@@ -138,10 +217,10 @@ async function checkLargeObjects(
 async function checkForeignKeys(
   { mappings, probes: { target }, signal }: StreamAccess,
   shapes: readonly TableShape[],
-): Promise<readonly string[]> {
+): Promise<readonly CutOverFinding[]> {
   if (target === undefined) return [];
   const tables = shapes.map((shape) => bothSides(shape, mappings)[1]);
-  const warnings: string[] = [];
+  const findings: CutOverFinding[] = [];
   for (const { child, parent, query } of await target.readForeignKeys(tables, signal)) {
     const count = await target.countRows(query, signal).catch(reasonOfRefusal);
     if (count === 0) continue;
@@ -150,12 +229,13 @@ async function checkForeignKeys(
       typeof count === 'string'
         ? `${key} could not be checked in the target (${count})`
         : `${count} of the target's rows break ${key}`;
-    warnings.push(`${fact}; to find such rows, run ${query.replace('select 1', 'select *')}`);
+    const remedy = `to find such rows, run ${query.replace('select 1', 'select *')}`;
+    findings.push({ name: `orphans:${child}:${parent}`, message: `${fact}; ${remedy}` });
   }
-  return warnings;
+  return findings;
 }
 
-/** A refusal by the database becomes a warning. An abort or a lost connection ends the call. */
+/** A refusal by the database becomes a finding. An abort or a lost connection ends the call. */
 function reasonOfRefusal(error: unknown): string {
   const isRefusal = error instanceof CoxswainError && error.code === 'ERR_DATABASE';
   if (isRefusal && (!error.retryable || sqlStateOf(error.cause) !== undefined))

@@ -8,6 +8,7 @@ import {
   FUNCTION,
   MAX_TIMER_MS,
   type Rules,
+  TEXT,
   wholeNumber,
 } from '../../lib/check-arguments.ts';
 import { textStart } from '../../lib/clip.ts';
@@ -15,7 +16,13 @@ import { reasonOf } from '../../lib/error-helpers.ts';
 import type { ChangeObserver } from '../pipeline/stream-session.ts';
 import { SYNC_WAIT, type SyncWaitOptions } from '../pipeline/sync-requests.ts';
 import { sourceErrorKind } from '../shared/source-errors.ts';
-import { carryOver, type SequencePosition } from './carry-over.ts';
+import { SqlSink } from '../sink/sql-sink.ts';
+import {
+  advanceSequences,
+  type CutOverFinding,
+  inspectTarget,
+  type SequencePosition,
+} from './carry-over.ts';
 import { bothSides, type StreamAccess } from './stream-access.ts';
 import { TableVerification, type VerifyOptions, type VerifyReport } from './verify.ts';
 
@@ -23,8 +30,15 @@ import { TableVerification, type VerifyOptions, type VerifyReport } from './veri
 export interface CutOverOptions extends SyncWaitOptions, Pick<VerifyOptions, 'onProgress'> {
   /** For how long at least no row of the source may change, in ms. Default 2000. */
   readonly quietMs?: number | undefined;
-  /** Whether the call rejects with ERR_CUT_OVER instead of returning `warnings`. Default false. */
-  readonly strict?: boolean | undefined;
+  /**
+   * Runs the checks, and leaves the stream running. The application may write meanwhile. The
+   * target's sequences still move forward. Default false.
+   */
+  readonly dryRun?: boolean | undefined;
+  /** The names of the findings that do not make the call reject. Default: none. */
+  readonly accept?: readonly string[] | undefined;
+  /** Has no effect, because every finding rejects. `false` is refused: use `accept`. */
+  readonly strict?: true | undefined;
 }
 
 /** The result of `TableSync.cutOver`. */
@@ -32,17 +46,22 @@ export interface CutOverReport {
   /** How many rows were compared. All are equal. */
   readonly rows: number;
   readonly sequences: readonly SequencePosition[];
-  /**
-   * What the application would miss in the target: large objects, sequences, the numbering of
-   * columns, the parents of rows, and the meaning of values. `cutOver` always sets it.
-   */
-  readonly warnings?: readonly string[];
+  /** The messages of the findings that the option `accept` names. */
+  readonly warnings: readonly string[];
 }
 
 export const CUT_OVER_RULES: Rules = {
   ...SYNC_WAIT,
   quietMs: wholeNumber(0, MAX_TIMER_MS),
-  strict: BOOLEAN,
+  dryRun: BOOLEAN,
+  accept: {
+    accepted: 'a list of the names of findings',
+    accepts: (value) => Array.isArray(value) && value.every(TEXT.accepts),
+  },
+  strict: {
+    accepted: 'left out, because every finding rejects unless the option accept names it',
+    accepts: (value) => value === true,
+  },
   onProgress: FUNCTION,
 };
 
@@ -57,19 +76,11 @@ export async function cutOver(
     if (sourceErrorKind(error) !== 'read-only') throw error;
     throw refusal(reasonOf(error), false, error);
   });
-  const { warnings } = report;
-  if (options.strict === true && warnings.length > 0) {
-    throw refusal(`the target is not complete: ${warnings.join('. Also, ')}`, false, report);
-  }
-  for (const warning of warnings) access.warn(`sync.cutOver: ${warning}`);
+  for (const warning of report.warnings) access.warn(`sync.cutOver: ${warning}`);
   return report;
 }
 
-async function confirm(
-  access: StreamAccess,
-  { onProgress, quietMs = 2000 }: CutOverOptions,
-): Promise<Required<CutOverReport>> {
-  const { clock, signal } = access;
+async function confirm(access: StreamAccess, options: CutOverOptions): Promise<CutOverReport> {
   await refuseOmitted(access);
   await access.caughtUp();
   const shapes = await access.run(async (session, each) => {
@@ -77,6 +88,32 @@ async function confirm(
     return session.shapes;
   });
   await refuseRejected(access);
+  const check = options.dryRun === true ? checkRunning : checkQuiet;
+  return finish(access, shapes, await check(access, shapes, options), options);
+}
+
+interface CheckedTarget {
+  readonly rows: number;
+  readonly findings: readonly CutOverFinding[];
+}
+
+async function checkRunning(
+  access: StreamAccess,
+  shapes: readonly TableShape[],
+  { onProgress }: CutOverOptions,
+): Promise<CheckedTarget> {
+  const report = await new TableVerification(access, { onProgress }).run();
+  await refuseRejected(access);
+  refuseDifferences(report);
+  return { rows: report.rows, findings: await inspectTarget(access, shapes) };
+}
+
+async function checkQuiet(
+  access: StreamAccess,
+  shapes: readonly TableShape[],
+  { onProgress, quietMs = 2000 }: CutOverOptions,
+): Promise<CheckedTarget> {
+  const { clock, signal } = access;
   let written: string | undefined;
   // Changes that leave the target as it is do not count, such as those outside `where`.
   const watch: ChangeObserver = async (changes, session, each) => {
@@ -108,13 +145,49 @@ async function confirm(
     // No change record shows that these tables were written since their comparison.
     const tables = access.blindTables();
     if (tables.length > 0) refuseDifferences(await new TableVerification(access, { tables }).run());
-    const carried = await carryOver(access, shapes);
+    const findings = await inspectTarget(access, shapes);
     // In this order, a transaction is seen whether it commits before, between or after the two.
     await refuseOpenWrites(access, shapes);
     await access.caughtUp();
     refuseWritten();
-    return { rows: report.rows, ...carried };
+    return { rows: report.rows, findings };
   });
+}
+
+/**
+ * The sequences move between two batches, just before the stream ends. MariaDB and MySQL need an
+ * `alter table` for that, after which a stream may take the table for a replaced one.
+ */
+async function finish(
+  access: StreamAccess,
+  shapes: readonly TableShape[],
+  checked: CheckedTarget,
+  { accept = [], dryRun = false }: CutOverOptions,
+): Promise<CutOverReport> {
+  const { clock, sink } = access;
+  const judge = async (): Promise<CutOverReport> => {
+    const { findings: more, sequences } = await advanceSequences(access, shapes);
+    const all = [...checked.findings, ...more];
+    const findings = all.filter(({ name }) => !accept.includes(name));
+    if (findings.length > 0) throw incomplete(findings);
+    return { rows: checked.rows, sequences, warnings: all.map(({ message }) => message) };
+  };
+  const outcome = await access.run(async (_, signal) => {
+    // A refusal is no failure of the stream.
+    const [judged] = await Promise.allSettled([judge()]);
+    if (judged.status === 'rejected' || dryRun || access.signal.aborted) return judged;
+    if (sink instanceof SqlSink) await sink.recordCutOver(clock.wallMs(), signal);
+    access.end();
+    return judged;
+  });
+  if (outcome.status === 'rejected') throw outcome.reason;
+  return outcome.value;
+}
+
+function incomplete(findings: readonly CutOverFinding[]): CoxswainError {
+  const lines = findings.map(({ message, name }) => `\n- ${name}: ${message}`).join('');
+  const remedy = 'Correct each finding, or pass its name in the option accept';
+  return refusal(`the target is not complete. ${remedy}.${lines}`, false, { findings });
 }
 
 function textOf({ key, table }: RowKey): string {

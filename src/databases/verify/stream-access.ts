@@ -32,6 +32,8 @@ export interface StreamAccess {
    */
   run<T>(work: (session: StreamSession, signal: AbortSignal) => Promise<T>): Promise<T>;
   caughtUp(): Promise<void>;
+  /** Ends the stream. Within `run`, no further batch is written. */
+  end(): void;
   warn(message: string): void;
   /** The tables in which the source misses some or all changes. */
   blindTables(): readonly string[];

@@ -30,7 +30,7 @@ import { createFolder, type SqliteUnderTest } from './sqlite.ts';
 
 const tables = readTableOptions(['items']);
 const install = true;
-const sinkOptions = { tables, install, takeOver: false, logger };
+const sinkOptions = { deletes: 'sweep', tables, install, takeOver: false, logger };
 
 /** `isTimed`: with `capture: 'timestamps'`. */
 export async function postgresSource(

@@ -8,7 +8,13 @@ import type { Value } from './sql.ts';
 /** The public API of the build that is searched. */
 export type Library = Pick<
   typeof Databases,
-  'fromMysql2' | 'fromPg' | 'fromSqlite' | 'sourceReaders' | 'syncTables' | 'syncTwoWay'
+  | 'clearCutOver'
+  | 'fromMysql2'
+  | 'fromPg'
+  | 'fromSqlite'
+  | 'sourceReaders'
+  | 'syncTables'
+  | 'syncTwoWay'
 >;
 
 export interface Address {

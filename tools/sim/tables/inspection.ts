@@ -1,7 +1,8 @@
 // Judges `verify` and `cutOver`. It damages the target, finds out by itself which rows differ, and
 // expects `verify` to name exactly those. After `cutOver`, it tries the target.
+import type { CutOverFinding } from 'coxswain/databases';
 import { typeOf } from './column-types.ts';
-import { messageOf } from './database.ts';
+import { fieldOf, messageOf } from './database.ts';
 import { Dice } from './dice.ts';
 import type { Judge, Rows } from './judge.ts';
 import { type Column, columnsOf, dialectOf, freeColumns, type Step, type Table } from './plan.ts';
@@ -86,10 +87,21 @@ export class Inspection {
   async cutOver(): Promise<void> {
     const [world, stream] = [this.#world, this.#stream];
     const rejected = await stream.rejected();
-    const attempt = () =>
-      stream.call('cutOver', (sync) =>
-        sync.cutOver({ quietMs: 1 }).then(({ warnings = [] }) => warnings, messageOf),
+    const accept: string[] = [];
+    // Each finding must reject at first. It is accepted then, and judged below.
+    const attempt = async (): Promise<string | readonly string[]> => {
+      const result = await stream.call('cutOver', (sync) =>
+        sync.cutOver({ quietMs: 1, accept }).catch((error: Error) => error),
       );
+      if (!(result instanceof Error)) {
+        if (result.warnings.length === accept.length) return result.warnings;
+        throw new Broken('wrong verdict', `cutOver resolves with ${result.warnings.join('; ')}`);
+      }
+      const findings = fieldOf(result.cause, 'findings') as readonly CutOverFinding[] | undefined;
+      if (findings === undefined || accept.length > 0) return result.message;
+      accept.push(...findings.map(({ name }) => name));
+      return attempt();
+    };
     let outcome = await attempt();
     // In MariaDB and MySQL, the plain role lacks the privilege to set each table's next number.
     for (const _ of world.has('plain target role') ? world.listed : []) {
@@ -107,6 +119,9 @@ export class Inspection {
     }
     await stream.stop();
     if (typeof outcome === 'string') return;
+    const code = await stream.tryStart({ deletes: 'sweep' });
+    if (code !== 'ERR_CUT_OVER') throw new Broken('rows destroyed', `after cutOver: ${code}`);
+    await stream.clearCutOver();
     world.count('cut-overs');
     world.count('cut-overs with warnings', Number(outcome.length > 0));
     await this.#checkForeignKeys(outcome.some((warning) => warning.includes('foreign key')));

@@ -1,4 +1,4 @@
-// Carries out a plan between two real databases, and checks five rules:
+// Carries out a plan between two real databases, and checks six rules:
 //
 // 1. After `caughtUp`, each row is equal in the target or listed as rejected. What cannot work is
 //    refused at the start, with a remedy that works (`judge.ts`, `refusals.ts`).
@@ -6,8 +6,10 @@
 // 3. One row, or one table, never holds up the others (`#expectOthers`).
 // 4. Every scan ends while a writer never stops (`steady-writer.ts`), and a silent connection is
 //    given up (`jumping-clock.ts`).
-// 5. After a cutover without warnings, the application works on the target (`inspection.ts`), and
+// 5. After a cutover without findings, the application works on the target (`inspection.ts`), and
 //    after `uninstall`, nothing of the stream is left.
+// 6. A stream destroys no rows that it has not written: it is refused after a cutover, for a new
+//    table with rows, and for a source that has gone back (`#restore`, `#expectOwner`).
 //
 // A seed fixes every statement, but not when the servers run them. A race may need several replays.
 import { Application } from './application.ts';
@@ -291,6 +293,8 @@ class Run {
       for (const each of related) world.unlisted.add(each);
     else return;
     await this.#stream.stop();
+    // A table that comes back has its old rows.
+    if (!world.unlisted.has(id)) this.#stream.passOnce({ deletes: 'sweep' });
     await this.#stream.start();
     this.#hasOrphan ||= !world.has('named stream');
     world.count('changed lists');
@@ -349,13 +353,46 @@ class Run {
     const sync = await stream.start();
     // SQLite is restored within one call, so its stream may also run meanwhile.
     const mayRun = side === 'target' && world.plan.to === 'sqlite';
-    if (new Dice(step.salt).chance(0.5)) await stream.stop();
+    if (new Dice(step.salt).chance(0.5) || side === 'source') await stream.stop();
     else if (!mayRun) await sync.pause();
     world.trace(`the ${side} is restored`);
+    const readAll = async (each: Side) => {
+      const tables = [];
+      for (const table of world.listed) tables.push(await this.#judge.read(each, table));
+      return JSON.stringify(tables.map((rows) => [...rows].sort()));
+    };
+    const before = await readAll('source');
     await restore();
     sync.resume();
+    if (side === 'source') await this.#expectStop(before !== (await readAll('source')));
     await this.#check();
     world.count(`restores of the ${side}`);
+  }
+
+  /** A source that has lost no row may also be followed as before. */
+  async #expectStop(hasLostRows: boolean): Promise<void> {
+    const [world, stream] = [this.#world, this.#stream];
+    const code = await stream.tryStart();
+    // The triggers see no `truncate` in MariaDB and MySQL, so the source has no record of it.
+    if (code === undefined && (!hasLostRows || world.needsSweep)) return;
+    for (const each of [code, await stream.tryStart()]) {
+      if (each !== 'ERR_COMPACTED') throw new Broken('rows destroyed', `older source: ${each}`);
+    }
+    world.count('stops at an older source');
+    stream.passOnce({ onLost: 'resync' });
+  }
+
+  /** After `uninstall`, the stream is a new one, and the target's rows may be anybody's. */
+  async #expectOwner(): Promise<void> {
+    const [world, stream] = [this.#world, this.#stream];
+    let rows = 0;
+    for (const table of world.listed) rows += (await this.#judge.read('target', table)).size;
+    if (rows > 0 && !this.#hasOrphan) {
+      const code = await stream.tryStart();
+      if (code !== 'ERR_SCHEMA') throw new Broken('rows destroyed', `filled target: ${code}`);
+      world.count('refusals of a target with rows');
+    }
+    stream.passOnce({ deletes: 'sweep' });
   }
 
   async #uninstall(): Promise<void> {
@@ -371,6 +408,7 @@ class Run {
       if (left.length > 0) throw new Broken('objects left', `in the ${side}: ${left.join(', ')}`);
     }
     world.count('uninstalls');
+    await this.#expectOwner();
   }
 }
 

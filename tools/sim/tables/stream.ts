@@ -57,6 +57,8 @@ export class Stream {
   readonly #library: Library;
   readonly #clock = new JumpingClock();
   #sync: TableSync | undefined;
+  /** Options that only the next start gets. */
+  #once: Pick<SyncTablesOptions, 'deletes' | 'onLost'> = {};
   /** The last warning or error. */
   #complaint = '';
   /** Whether the library has refused the source's blind spot, which is accepted from then on. */
@@ -91,6 +93,7 @@ export class Stream {
       ...(world.has('timestamps') && { capture: 'timestamps' as const }),
       ...(this.#isSwept && { sweepMs: HOUR_MS }),
       ...(world.plan.target === 'createTables' && { createTables: true }),
+      ...this.#once,
     };
     world.trace(`syncTables(${JSON.stringify(chosen)})`);
     const complain = (_: unknown, message: string) => {
@@ -157,7 +160,31 @@ export class Stream {
       }
     }
     world.hasTarget = true;
+    this.#once = {};
     return this.#sync;
+  }
+
+  passOnce(options: Pick<SyncTablesOptions, 'deletes' | 'onLost'>): void {
+    this.#once = { ...this.#once, ...options };
+  }
+
+  /** The stream must be stopped. Returns the code with which a start fails, if it does. */
+  async tryStart(options: Pick<SyncTablesOptions, 'deletes'> = {}): Promise<unknown> {
+    const start = () => this.#library.syncTables({ ...this.#options(), ...options });
+    try {
+      this.#sync = await this.#survive(() => inTime('syncTables', start()));
+      return undefined;
+    } catch (error) {
+      this.#world.trace(`  ${fieldOf(error, 'code')}: ${messageOf(error)}`);
+      return fieldOf(error, 'code');
+    }
+  }
+
+  async clearCutOver(): Promise<void> {
+    const access = { isPlain: false, hasOldCharset: false };
+    this.#world.trace('clearCutOver()');
+    const target = this.#world.target.forLibrary(this.#library, access);
+    await this.#survive(() => this.#library.clearCutOver(target));
   }
 
   async stop(): Promise<void> {

@@ -13,6 +13,7 @@ export type Fault =
   | 'table held up'
   | 'never catches up'
   | 'scan never ends'
+  | 'rows destroyed'
   | 'wrong verdict'
   | 'objects left'
   | 'call hangs'

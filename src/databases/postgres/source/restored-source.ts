@@ -21,22 +21,19 @@ export async function forgetOtherServer(connection: SqlConnection): Promise<void
   await connection.query(FORGET_OTHER_SERVER);
 }
 
-/**
- * A dump of the schema lacks the source's row. The new row has a UUID of version 8 instead of 4, so
- * that the streams of the original still recognise the database once a new stream reads it.
- */
-const ADD_ROW = `insert into ${SCHEMA}.source (id)
-  select overlay(gen_random_uuid()::text placing '8' from 15)::uuid
-  where not exists (select from ${SCHEMA}.source) on conflict do nothing`;
-
+/** A dump of the schema lacks the source's row. */
 export async function addMissingRow(connection: SqlConnection): Promise<void> {
-  await connection.query(ADD_ROW);
+  await connection.query(`insert into ${SCHEMA}.source default values on conflict do nothing`);
 }
 
-/** Whether `history` is that of a dump of the schema, and `known` that of another database. */
-export function isSchemaOnly(history: string, known: string): boolean {
-  const idOf = (each: string) => each.split('/')[1];
-  return idOf(history)?.[14] === '8' && idOf(history) !== idOf(known);
+/** It needs no right on the schema. */
+const STORAGE = `select d.oid || '/' || c.oid
+  from pg_database d, pg_class c join pg_namespace n on n.oid = c.relnamespace
+  where d.datname = current_database() and n.nspname = '${SCHEMA}' and c.relname = 'source'`;
+
+/** See `TriggerCursor.storage`. Undefined if nothing is installed. */
+export async function readStorage(connection: SqlConnection): Promise<string | undefined> {
+  return (await connection.query(STORAGE)).rows[0]?.[0] ?? undefined;
 }
 
 /** A capture begins with the number of its trigger, which a dump does not keep. */

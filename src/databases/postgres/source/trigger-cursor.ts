@@ -9,6 +9,8 @@ import type { TableTraits } from '../../shared/table-traits.ts';
 export interface TriggerCursor {
   /** The database and its history. It differs in another database at the same address. */
   readonly history: string;
+  /** It differs in a database from a dump or a template, however recent. 0.8.0 stored none. */
+  readonly storage?: string | undefined;
   /** It changes when a standby becomes the primary, and after a restore. */
   readonly timeline: string;
   /** The row of this reader in the source. */

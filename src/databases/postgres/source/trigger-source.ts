@@ -16,8 +16,14 @@ import type {
 import { CoxswainError } from '../../../errors.ts';
 import { IdleReaders } from '../../shared/idle-readers.ts';
 import { type PackedBatch, unpackChanges } from '../../shared/packed-rows.ts';
-import { changesLost, openCursor, storedCursor } from '../../shared/source-cursor.ts';
-import { readOnlySource, schemaOnlySource } from '../../shared/source-errors.ts';
+import { openCursor, storedCursor } from '../../shared/source-cursor.ts';
+import {
+  type ChangeLoss,
+  changesLost,
+  missedChanges,
+  otherHistory,
+  readOnlySource,
+} from '../../shared/source-errors.ts';
 import type { SqlConnection } from '../../shared/sql-database.ts';
 import {
   BEGIN_IN_SOURCE,
@@ -50,7 +56,7 @@ import {
   addMissingRow,
   forgetOtherServer,
   hasNewTriggers,
-  isSchemaOnly,
+  readStorage,
 } from './restored-source.ts';
 import type { PostgresSourceTable } from './source-table.ts';
 import { TableReader } from './table-reader.ts';
@@ -93,6 +99,7 @@ const SIZE = `
   where n.nspname = '${SCHEMA}' and c.relname = 'change'`;
 
 const REMOVE_READER = `delete from ${SCHEMA}.reader where id = $1::uuid`;
+const MARK_LOST = `update ${SCHEMA}.reader set released = -1 where id = $1::uuid`;
 const PRUNED_AT_ONCE = 10_000;
 const MAX_PRUNE_ROUNDS = 100;
 
@@ -122,6 +129,8 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
   #cursor: TriggerCursor | undefined;
   /** How far the other tables have been read while one is locked. */
   #passing: TriggerCursor | undefined;
+  /** The reader that was last opened. The next new one replaces it, because its cursor is gone. */
+  #lastReader: string | undefined;
   #traits: TableTraits | undefined;
   #retainedBytes: number | undefined;
   /** When the server was started. Afterwards it may be another one, or a restored one. */
@@ -201,6 +210,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
     this.#records.reset();
     this.mayBeRestored = false;
     const known = storedCursor(database, cursor, readCursor);
+    if (known !== undefined) await this.#refuseOtherStorage(known, signal);
     await this.#installer.install(tables, signal);
     this.#followed = tables;
     const opened = await inTransaction(
@@ -224,11 +234,12 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
           known === undefined
             ? await this.#begin(connection, stream, fixed)
             : await this.#resume(connection, known, fixed);
-        return typeof next === 'string' ? next : { ...next, changed, traits };
+        return 'reason' in next ? next : { ...next, changed, traits };
       },
     );
-    // Not within the transaction, which removes the reader of a lost cursor.
-    if (typeof opened === 'string') throw changesLost(database, opened);
+    // Not within the transaction, which marks the reader of a lost cursor.
+    if ('reason' in opened) throw changesLost(database, opened);
+    this.#lastReader = opened.cursor.reader;
     const { captures } = opened.cursor;
     this.#cursor = opened.cursor;
     this.#passing = undefined;
@@ -241,6 +252,16 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
     const complete = names.filter((name) => !incomplete.includes(name));
     this.unreadable.restore(known?.unreadable, complete);
     return { cursor: this.#write(opened.cursor), incomplete };
+  }
+
+  /** This comes first, so that a database that is reached by mistake gets no triggers. */
+  async #refuseOtherStorage(known: TriggerCursor, signal: AbortSignal): Promise<void> {
+    this.#lastReader = known.reader;
+    const storage = await withConnection(this.database, signal, readStorage);
+    if (storage !== undefined && storage === (known.storage ?? storage)) return;
+    this.mayBeRestored = true;
+    const reason = 'this is another database, or it was restored, or its reader was removed';
+    throw changesLost(this.database, otherHistory(reason));
   }
 
   #write(cursor: TriggerCursor): string {
@@ -257,7 +278,8 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
     const [history, timeline, server] =
       (await read()) ?? (await addMissingRow(connection).then(read)) ?? [];
     this.#server = server ?? undefined;
-    return { history: String(history), timeline: String(timeline) };
+    const storage = await readStorage(connection);
+    return { history: String(history), storage, timeline: String(timeline) };
   }
 
   async #readCaptures(connection: SqlConnection): Promise<TriggerCursor['captures']> {
@@ -273,7 +295,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
   async #begin(connection: SqlConnection, stream: string, fixed: FixedParts): Promise<Registered> {
     await forgetOtherServer(connection);
     // The target no longer has the cursor of this process's earlier reader, and nobody else does.
-    await connection.query(REMOVE_READER, [this.#cursor?.reader ?? null]);
+    await connection.query(REMOVE_READER, [this.#lastReader ?? null]);
     const text = `insert into ${SCHEMA}.reader (stream, tables) values ($1, $2)
       returning id, snapshot`;
     const [reader, snapshot] =
@@ -287,25 +309,27 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
     connection: SqlConnection,
     known: TriggerCursor,
     fixed: FixedParts,
-  ): Promise<Registered | string> {
+  ): Promise<Registered | ChangeLoss> {
     const { reader, released, snapshot } = known;
-    if (isSchemaOnly(fixed.history, known.history)) throw schemaOnlySource(this.database);
     const [row = []] = (await connection.query(CHECK, [snapshot, reader])).rows;
     const [stored, isPruned, isAhead, isReleased] = row;
     // Changes that were read after the last release may not have reached the standby.
     const isUncertain = known.timeline !== fixed.timeline && isReleased !== 't';
+    const isOlder = isAhead === 't' || (stored !== null && Number(stored) < released);
     const restore = [
       [known.history !== fixed.history, 'this is another database'],
-      [stored === null, 'this reader was removed'],
-      [Number(stored) < released || isAhead === 't', 'the database was restored to an older state'],
+      [isOlder, 'the database was restored to an older state'],
+      [stored === null && isPruned !== 't', 'this reader was removed, or the database restored'],
       [isUncertain, 'another server has taken over, and may lack the last changes'],
     ].find(([isLost]) => isLost === true)?.[1];
-    this.mayBeRestored = restore !== undefined || hasNewTriggers(known.captures, fixed.captures);
-    const reason = restore ?? (isPruned === 't' ? 'older changes have been removed' : undefined);
-    if (reason !== undefined) {
-      await connection.query(REMOVE_READER, [reader]);
-      return String(reason);
+    this.mayBeRestored =
+      restore !== undefined || stored === null || hasNewTriggers(known.captures, fixed.captures);
+    if (restore !== undefined) {
+      // Some of these signs pass as the database is written, and the next start must stop as well.
+      await connection.query(MARK_LOST, [reader]);
+      return otherHistory(String(restore));
     }
+    if (isPruned === 't') return missedChanges('older changes have been removed');
     const listed = `select unnest(tables) from ${SCHEMA}.reader where id = $1::uuid`;
     const names = this.#names();
     const before = (await connection.query(listed, [reader])).rows.map(String);
@@ -489,7 +513,7 @@ export class PostgresTriggerSource extends TableReader implements ChangeSource {
   }
 }
 
-type FixedParts = Pick<TriggerCursor, 'history' | 'timeline' | 'captures'>;
+type FixedParts = Pick<TriggerCursor, 'history' | 'storage' | 'timeline' | 'captures'>;
 
 interface Registered {
   readonly cursor: TriggerCursor;

@@ -1,0 +1,178 @@
+// A stream never destroys rows that it has not written.
+import { clearCutOver, syncTables } from 'coxswain/databases';
+import { afterEach, describe, expect, test } from 'vitest';
+import {
+  countInstalled,
+  createStreams,
+  has,
+  KINDS,
+  type Kind,
+  openPlace,
+  type Place,
+} from '../support/databases/places.ts';
+
+const streams = createStreams();
+const places: Place[] = [];
+afterEach(async () => {
+  await streams.close();
+  await Promise.all(places.splice(0).map((place) => place.close()));
+});
+
+async function open(kind: Kind, statements = 'select 1'): Promise<Place> {
+  const place = await openPlace(kind, `ownership_${places.length}`);
+  places.push(place);
+  await place.run(statements);
+  return place;
+}
+
+const table = (name: string, ...ids: number[]) =>
+  [`create table ${name} (id int primary key)`]
+    .concat(ids.map((id) => `insert into ${name} values (${id})`))
+    .join(';');
+const ids = (place: Place, name = 't') => place.rows(`select id from ${name}`);
+const named = { name: 'shop' };
+const quiet = { quietMs: 0 };
+const FOREIGN = { code: 'ERR_SCHEMA', message: expect.stringContaining('has not written') };
+const MOVED = { code: 'ERR_CUT_OVER', message: expect.stringContaining('clearCutOver') };
+const STOPPED = { code: 'ERR_COMPACTED', message: expect.stringContaining("onLost: 'resync'") };
+
+describe.each(KINDS.filter((kind) => has(kind)))('in %s', (kind) => {
+  test.each([
+    ['sweep', ['1']],
+    ['keep', ['1', '9']],
+  ])('a new stream refuses a table with rows until deletes is %s', async (deletes, expected) => {
+    const [from, to] = [await open(kind, table('t', 1)), await open(kind, table('t', 9))];
+    await expect(streams.start(from, to, ['t'])).rejects.toMatchObject(FOREIGN);
+    expect([await countInstalled(from), await countInstalled(to)]).toEqual([0, 0]);
+    await (await streams.start(from, to, ['t'], { deletes })).close();
+    await streams.start(from, to, ['t']);
+    expect(await ids(to)).toEqual(expected);
+  });
+
+  test('the claim refuses rows that have come after the first check', async () => {
+    const [from, to] = [await open(kind, table('t', 1)), await open(kind, table('t'))];
+    const databases = { from: from.database, to: to.database };
+    const logger = { debug() {}, info() {}, warn() {}, error() {} };
+    await using sync = await syncTables({ ...databases, tables: ['t'], start: false, logger });
+    await to.run('insert into t values (9)');
+    void sync.run({ signal: new AbortController().signal });
+    await expect.poll(() => sync.status().reason).toContain('has not written');
+    expect(await ids(to)).toEqual(['9']);
+  });
+
+  test.each([named, {}])('an added table must be empty, with the options %j', async (options) => {
+    const from = await open(kind, `${table('t', 1)}; ${table('added', 2)}`);
+    const to = await open(kind, `${table('t')}; ${table('added', 9)}`);
+    await (await streams.start(from, to, ['t'], options)).close();
+    await expect(streams.start(from, to, ['t', 'added'], options)).rejects.toMatchObject(FOREIGN);
+    await to.run('delete from added');
+    await streams.start(from, to, ['t', 'added'], options);
+    expect([await ids(to), await ids(to, 'added')]).toEqual([['1'], ['2']]);
+  });
+
+  test('with constants, only the rows with the same values count', async () => {
+    const from = await open(kind, table('t', 1));
+    const to = await open(
+      kind,
+      'create table t (shop int, id int, primary key (shop, id)); insert into t values (1, 9)',
+    );
+    const start = (shop: number) => streams.start(from, to, ['t'], { constants: { shop } });
+    await expect(start(1)).rejects.toMatchObject(FOREIGN);
+    await (await start(2)).cutOver(quiet);
+    await start(3);
+    await expect(start(2)).rejects.toMatchObject(MOVED);
+    expect(await to.rows('select shop, id from t')).toEqual(['1|9', '2|1', '3|1']);
+  });
+
+  test('a cutover ends the stream until its record is cleared', async () => {
+    const from = await open(kind, `${table('t', 1)}; ${table('other')}`);
+    const to = await open(kind, `${table('t')}; ${table('other')}`);
+    const sync = await streams.start(from, to, 'all', named);
+    await sync.cutOver(quiet);
+    await to.run('insert into t values (9)');
+    await expect(sync.copy()).rejects.toMatchObject({ code: 'ERR_CLOSED' });
+    await expect(streams.start(from, to, 'all', named)).rejects.toMatchObject(MOVED);
+
+    // Another process can still remove the triggers.
+    const databases = { from: from.database, to: to.database };
+    await (await syncTables({ ...databases, ...named, tables: 'all', start: false })).uninstall();
+    expect(await countInstalled(from)).toBe(0);
+    for (const options of [named, { deletes: 'sweep' }, { deletes: 'keep', onLost: 'resync' }]) {
+      await expect(streams.start(from, to, ['t'], options)).rejects.toMatchObject(MOVED);
+    }
+    expect(await ids(to)).toEqual(['1', '9']);
+
+    expect(await clearCutOver(to.database, { tables: ['other'] })).toHaveLength(1);
+    await expect(streams.start(from, to, ['t'], named)).rejects.toMatchObject(MOVED);
+    expect(await clearCutOver(to.database)).toHaveLength(1);
+    expect(await countInstalled(to)).toBe(0);
+    await streams.start(from, to, ['t'], { deletes: 'sweep' });
+    expect(await ids(to)).toEqual(['1']);
+  });
+
+  test('tenants move into one table, one after another', async () => {
+    const [from, to] = [await open(kind, table('t', 1, 2)), await open(kind, table('t'))];
+    const start = (id: number) =>
+      streams.start(from, to, [{ from: 't', where: { id } }], { ...named, deletes: 'keep' });
+    for (const id of [1, 2]) {
+      const sync = await start(id);
+      await sync.cutOver(quiet);
+      await sync.uninstall();
+    }
+    await expect(start(1)).rejects.toMatchObject(MOVED);
+    expect(await ids(to)).toEqual(['1', '2']);
+  });
+
+  test('a dry run passes while the source is written, and ends nothing', async () => {
+    const [from, to] = [await open(kind, table('t', 1)), await open(kind, table('t'))];
+    const sync = await streams.start(from, to, ['t']);
+    let written: Promise<void> | undefined;
+    const onProgress = () => {
+      written ??= from.run('insert into t values (2)');
+    };
+    await sync.cutOver({ dryRun: true, onProgress });
+    await written;
+    await sync.close();
+    await streams.start(from, to, ['t']);
+    expect(await ids(to)).toEqual(['1', '2']);
+  });
+
+  test('another source stops the stream, gets no triggers, and is copied on demand', async () => {
+    const [from, to] = [await open(kind, table('t', 1)), await open(kind, table('t'))];
+    await (await streams.start(from, to, ['t'], named)).close();
+    const staging = await open(kind, table('t', 7));
+    await expect(streams.start(staging, to, ['t'], named)).rejects.toMatchObject(STOPPED);
+    expect(await countInstalled(staging)).toBe(0);
+    await (await streams.start(from, to, ['t'], named)).close();
+    expect(await ids(to)).toEqual(['1']);
+    await streams.start(staging, to, ['t'], { ...named, onLost: 'resync' });
+    expect(await ids(to)).toEqual(['7']);
+  });
+});
+
+test.skipIf(!has('mysql'))('MariaDB is noticed to have lost only its last batch', async () => {
+  const [from, to] = [await open('mysql', table('t', 1)), await open('mysql', table('t'))];
+  const sync = await streams.start(from, to, ['t']);
+  await from.run('insert into t values (2)');
+  await sync.caughtUp();
+  await sync.close();
+  await from.run('delete from t where id = 2; delete from coxswain_change');
+  await from.run('update coxswain_reader set done = 0');
+  await expect(streams.start(from, to, ['t'])).rejects.toMatchObject(STOPPED);
+  expect(await ids(to)).toEqual(['1', '2']);
+});
+
+test.skipIf(!has('sqlite'))('a new stream refuses a sink of your own that has rows', async () => {
+  const from = await open('sqlite', table('t', 1));
+  const applied: unknown[] = [];
+  const sink = {
+    prepare: async () => ['t'],
+    open: async () => ({ fencingToken: 1, cursor: undefined, progress: undefined, rejected: 0 }),
+    apply: async (batch: unknown) => applied.push(batch) && 0,
+    readKeys: async () => [{ id: '9' }],
+    readRejected: async () => [],
+    forget: async () => undefined,
+  };
+  await expect(streams.start(from, { database: sink }, ['t'])).rejects.toMatchObject(FOREIGN);
+  expect(applied).toEqual([]);
+});
