@@ -3,7 +3,6 @@
 import { readFileSync } from 'node:fs';
 import { fromSqlite, syncTables } from 'coxswain/databases';
 import { describe, expect, test } from 'vitest';
-import { definitionMark } from '../../src/databases/sink/table-marks.ts';
 import { hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
 
 const stored = JSON.parse(readFileSync(new URL('register-0.2.json', import.meta.url), 'utf8'));
@@ -26,7 +25,7 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('a registry from 0.2, with $name
 
   test('keeps its mode, and is written again byte for byte, with the fields of 0.8', async () => {
     const { options, target } = restore();
-    await (await syncTables({ ...options, name: 'Büro' })).close();
+    await (await syncTables({ ...options, name: 'Büro', onLost: 'resync' })).close();
     // Each database in memory has a random address.
     const entriesOf = (rows) =>
       rows
@@ -35,8 +34,7 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('a registry from 0.2, with $name
     const rows = target.prepare('select * from coxswain_cursor').all();
     const [before] = entriesOf(stored.cursors);
     const trigger = target.prepare("select name from sqlite_master where type = 'trigger'").get();
-    const table = target.prepare("select sql from sqlite_master where name = 'orders'").get();
-    const marks = JSON.stringify([trigger.name, definitionMark(table.sql)]);
+    const marks = JSON.stringify([trigger.name]);
     const progress = before.progress.replace(/}]}$/, `,"marks":${marks}}],"claims":1}`);
     expect(entriesOf(rows)).toEqual([{ ...before, progress }]);
   });
