@@ -157,9 +157,9 @@ export interface ChangeSource {
 
   /**
    * Continues after `cursor`, or starts now. It must reject with ERR_COMPACTED if changes after
-   * `cursor` have been lost, which stops the stream unless `onLost` is `resync`. A source that knows
-   * that it has not gone back may instead start now, and list all tables as `incomplete`. `stream`
-   * is the name under which people find this reader.
+   * `cursor` have been lost, which stops the stream unless `onLost` is `resync`. A source that
+   * has not gone back may instead start now, and list all tables as `incomplete`. `stream` is the
+   * name under which people find this reader.
    */
   open(
     cursor: string | undefined,

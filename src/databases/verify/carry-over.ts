@@ -36,7 +36,7 @@ export interface CarriedOver {
   readonly findings: readonly CutOverFinding[];
 }
 
-type Check = (
+type TargetCheck = (
   access: StreamAccess,
   shapes: readonly TableShape[],
 ) => Promise<readonly CutOverFinding[]>;
@@ -70,9 +70,9 @@ export async function advanceSequences(
 /** A check that a database refuses is a finding too. */
 async function attempt(
   subject: string,
-  check: Check,
-  ...args: Parameters<Check>
-): ReturnType<Check> {
+  check: TargetCheck,
+  ...args: Parameters<TargetCheck>
+): ReturnType<TargetCheck> {
   const found = await check(...args).catch(reasonOfRefusal);
   if (typeof found !== 'string') return found;
   const message = `the ${subject.replace('-', ' ')} could not be checked: ${found}`;
