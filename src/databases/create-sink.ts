@@ -32,6 +32,7 @@ export function createSink(
     createTables,
     writeAs,
     deletes,
+    hasLateDeletes: options.capture === 'timestamps',
     logger,
   };
   if (!('transact' in to || 'connect' in to)) return checkOwnSink(to, options, logger);

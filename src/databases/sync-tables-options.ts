@@ -49,7 +49,10 @@ export interface SyncTablesOptions {
    * statements of `ddl()` yourself.
    */
   readonly install?: boolean | undefined;
-  /** Whether tables that the target lacks are created, with their types. Default false. */
+  /**
+   * Whether tables that the target lacks are created. After their first copy, they get the
+   * defaults, indexes and foreign keys of the source. Default false.
+   */
   readonly createTables?: boolean | undefined;
   /**
    * `replica` writes rows without running the target's triggers and foreign keys, `origin` as an

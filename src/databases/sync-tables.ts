@@ -111,6 +111,7 @@ export async function assembleStream(
     pace: new CopyPace(clock, options),
     firstPhase: isSwept ? 'sweep' : 'rows',
     onLost,
+    finisher: sink instanceof SqlSink ? sink : undefined,
     needsEmptySink: options.deletes === undefined && !(sink instanceof SqlSink),
     // A replaced stream that comes back needs a copy with a sweep.
     replaceStreams:

@@ -10,6 +10,7 @@ import { baseTypeOf } from '../sink/schema.ts';
 import { runAsync } from '../sink/work.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { quoteMysqlName } from './mysql-catalog.ts';
+import { MYSQL_SYNTAX } from './mysql-design.ts';
 import { MysqlRows } from './mysql-rows.ts';
 import type { MysqlStoredColumn } from './mysql-schema.ts';
 import { MysqlStreams, STREAM_TABLES } from './mysql-streams.ts';
@@ -46,6 +47,7 @@ export function mysqlDialect(database: SqlDatabase): SinkDialect<MysqlStoredColu
     label,
     cursorTable: 'coxswain_cursor',
     ddl: STREAM_TABLES,
+    syntax: MYSQL_SYNTAX,
     nullKeyCode: '23000',
     transact: (access, signal, work) =>
       inTransaction(database, 'start transaction', signal, async (connection) => {

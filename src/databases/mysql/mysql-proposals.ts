@@ -2,6 +2,7 @@
 // value as far as these servers have such types.
 import { list } from '../shared/sql-text.ts';
 import { baseTypeOf, type SourceColumn, type SourceTable } from '../sink/schema.ts';
+import { CREATED_MARK } from '../sink/table-design.ts';
 import { quoteMysqlName } from './mysql-catalog.ts';
 
 export interface ProposalTarget {
@@ -81,7 +82,7 @@ export function defineColumn(column: SourceColumn, target: ProposalTarget): stri
 }
 
 export function proposeTable(
-  { columns, key, mapping }: SourceTable,
+  { clauses, columns, key, mapping }: SourceTable,
   target: ProposalTarget,
 ): string {
   const strings = key.filter((column) => fixedType(baseTypeOf(column)) === undefined).length;
@@ -110,5 +111,6 @@ export function proposeTable(
   });
   const names = list(key, ({ target: name }) => quoteMysqlName(name));
   const table = quoteMysqlName(mapping.target);
-  return `create table ${table} (${definitions}, primary key (${names})) engine = InnoDB`;
+  const mark = clauses ? ` comment '${CREATED_MARK}'` : '';
+  return `create table ${table} (${definitions}, primary key (${names})) engine = InnoDB${mark}`;
 }

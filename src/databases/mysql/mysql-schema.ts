@@ -13,6 +13,7 @@ import type {
   StoredTable,
   Trigger,
 } from '../sink/schema.ts';
+import type { TableDesign } from '../sink/table-design.ts';
 import {
   COLUMN_FIELDS,
   IS_VISIBLE,
@@ -20,6 +21,7 @@ import {
   quoteMysqlName,
   readMysqlColumn,
 } from './mysql-catalog.ts';
+import { groupBy, readMysqlDesign } from './mysql-design.ts';
 import { queryIfAllowed } from './mysql-server.ts';
 
 export interface MysqlLimits {
@@ -129,12 +131,6 @@ function objectToEngine(table: string, engine: string): string {
   return `${problem}: alter table ${quoteMysqlName(table)} engine = InnoDB`;
 }
 
-function groupBy(rows: SqlRows, idOf: (row: SqlRows[number]) => string): readonly SqlRows[] {
-  const groups = new Map<string, SqlRows>();
-  for (const row of rows) groups.set(idOf(row), [...(groups.get(idOf(row)) ?? []), row]);
-  return [...groups.values()];
-}
-
 /** Other collations ignore the case of letters, or spaces at the end. */
 function isExactCollation(collation: string): boolean {
   return /_(nopad|0900)_bin$/.test(collation);
@@ -187,6 +183,12 @@ async function readForeignKeys(connection: SqlConnection): Promise<readonly Fore
 export function mysqlInspector(database: SqlDatabase): SourceInspector {
   const { label } = database;
   return {
+    readDesigns: (ids, signal) =>
+      withConnection(database, signal, async (connection) => {
+        const designs: TableDesign[] = [];
+        for (const id of ids) designs.push(await readMysqlDesign(connection, id));
+        return designs;
+      }),
     readCatalog: (names, signal) =>
       withConnection(database, signal, async (connection) => {
         const tables = new Map<string, NativeTable>();

@@ -4,8 +4,10 @@ import type { SqlConnection } from '../shared/sql-database.ts';
 import { hashText, list } from '../shared/sql-text.ts';
 import type { TargetCatalog } from '../sink/dialect.ts';
 import type { SourceColumn, SourceTable, StoredTable } from '../sink/schema.ts';
+import type { TableDesign } from '../sink/table-design.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { quoteMysqlName, quoteMysqlText, sizesOf } from './mysql-catalog.ts';
+import { readMysqlDesign } from './mysql-design.ts';
 import { readMysqlPartitionColumns } from './mysql-key-advice.ts';
 import { defineColumn, exactText, type ProposalTarget, proposeTable } from './mysql-proposals.ts';
 import type { MysqlTargetTable } from './mysql-rows.ts';
@@ -42,6 +44,10 @@ export class MysqlTarget implements TargetCatalog<MysqlStoredColumn> {
 
   readTables(names: readonly string[]): ReturnType<typeof readMysqlTables> {
     return readMysqlTables(this.#connection, this.#label, names);
+  }
+
+  readDesign(id: string): Promise<TableDesign> {
+    return readMysqlDesign(this.#connection, id);
   }
 
   async readLayouts(tables: readonly MysqlTargetTable[]): Promise<readonly string[]> {

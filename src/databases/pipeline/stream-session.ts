@@ -45,6 +45,14 @@ export interface SessionParts extends CopyPagesParts {
   /** How often to look for deleted rows, in ms, if the source does not report them. */
   readonly sweepMs: number | undefined;
   readonly observers: ReadonlySet<ChangeObserver>;
+  /** Undefined unless the sink is an SQL database. */
+  readonly finisher: TableFinisher | undefined;
+}
+
+/** The work on created tables that follows their first copy. See `SqlSink.finishTables`. */
+export interface TableFinisher {
+  readonly hasUnfinishedTables: boolean;
+  finishTables(onStatement: () => void, signal: AbortSignal): Promise<boolean>;
 }
 
 export interface SessionStart {
@@ -92,6 +100,8 @@ export class StreamSession {
   readonly suspended: readonly SuspendedTable[];
   /** The table whose copy has ended this session with an error that is not retryable. */
   failedCopy: SuspendedTable | undefined;
+  /** Whether the last step has left only the work of the `TableFinisher`. */
+  isFinishDue = false;
   /** The cursor that the sink has stored. */
   #cursor: string;
   #progress: CopyProgress;
@@ -142,6 +152,7 @@ export class StreamSession {
    */
   async step(isAwaited: boolean, signal: AbortSignal): Promise<boolean> {
     const { clock, pace, sink, source, status, sweepMs } = this.#parts;
+    this.isFinishDue = false;
     const startedMs = clock.now();
     const hasAllChanges = await this.#follow(signal);
     const followedMs = clock.now() - startedMs;
@@ -172,10 +183,14 @@ export class StreamSession {
     this.#isWaiting ||= isIdle && !isComplete;
     if (isComplete && isAwaited && (await this.#meetsLock(source.checkLayout?.(signal))))
       return false;
-    if ((isComplete && isAwaited) || clock.now() >= this.#checkAt) {
+    // A foreign key needs the parents of all rows.
+    const isWhole = isComplete && this.#rejected === 0;
+    this.isFinishDue = isWhole && this.#parts.finisher?.hasUnfinishedTables === true;
+    if ((isComplete && isAwaited) || this.isFinishDue || clock.now() >= this.#checkAt) {
       await sink.checkPosition?.(this.#cursor, signal);
       this.#checkAt = clock.now() + CHECK_MS;
     }
+    if (this.isFinishDue) return false;
     if (isComplete) status.catchUp();
     if (isIdle) this.#hasSwept = false;
     return isComplete;

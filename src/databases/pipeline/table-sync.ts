@@ -191,6 +191,11 @@ export class TableSync implements AsyncDisposable {
       fencingToken = session.fencingToken;
       const isComplete = await this.#requests.serve(session, watchdog.signal);
       if (isComplete) this.#completed();
+      if (session.isFinishDue) {
+        const renew = () => watchdog.start();
+        if (await this.#parts.finisher?.finishTables(renew, watchdog.signal)) session = undefined;
+        return false;
+      }
       const isIdle = isComplete || session.isWaiting;
       if (isIdle) await this.#reportRejected(watchdog.signal);
       return isIdle;

@@ -15,6 +15,7 @@ import type {
   TargetTable,
   WriteMode,
 } from './schema.ts';
+import type { DesignSyntax, TableDesign } from './table-design.ts';
 import type { DialectResult, SinkWork } from './work.ts';
 
 /** Why the database has refused a statement. */
@@ -88,6 +89,7 @@ export interface TargetCatalog<Column extends StoredColumn> {
   readIdentity(): DialectResult<string>;
   /** Returns undefined for each table that does not exist. */
   readTables(names: readonly string[]): DialectResult<readonly (StoredTable<Column> | undefined)[]>;
+  readDesign(id: string): DialectResult<TableDesign>;
   /** A string that changes with the columns and triggers of a table. It is read for each batch. */
   readLayouts(tables: readonly TargetTable<Column>[]): DialectResult<readonly string[]>;
   /**
@@ -200,6 +202,7 @@ export interface SinkDialect<Column extends StoredColumn> {
   readonly cursorTable: string;
   /** The statements that create the tables of the `StreamStore`. */
   readonly ddl: readonly string[];
+  readonly syntax: DesignSyntax;
   /** The code for a row whose key contains null. */
   readonly nullKeyCode: string;
   /** Whether a transaction runs within one call, so that its work cannot wait for a promise. */

@@ -21,6 +21,8 @@ export interface Feed {
   readonly upstream: readonly string[];
   /** The result of `TargetCatalog.readMarks` at the last claim. */
   readonly marks?: readonly string[] | undefined;
+  /** Whether `createTables` is done with the table, so that a dropped index stays dropped. */
+  readonly isFinished?: boolean | undefined;
 }
 
 export interface RegistryEntry {

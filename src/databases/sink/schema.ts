@@ -1,8 +1,9 @@
 // A sink's model of the tables on both sides, in terms that all dialects share.
 import type { ColumnShape, Row, TableShape } from '../../contracts/index.ts';
 import type { TableMapping } from '../shared/table-options.ts';
+import type { DialectName, TableDesign } from './table-design.ts';
 
-export type DialectName = 'postgres' | 'mysql' | 'sqlite';
+export type { DialectName };
 
 /** See `SyncTablesOptions.writeAs`. */
 export type WriteMode = 'replica' | 'origin';
@@ -88,6 +89,7 @@ export interface SourceCatalog {
 /** Reads the catalog of the source, for the tables that have these names. */
 export interface SourceInspector {
   readCatalog(tables: readonly string[], signal: AbortSignal): Promise<SourceCatalog>;
+  readDesigns(ids: readonly string[], signal: AbortSignal): Promise<readonly TableDesign[]>;
   /** Whether rows of the table with this `id` break a constraint that is `not valid`. */
   isBroken?(table: string, constraint: string, signal: AbortSignal): Promise<boolean>;
 }
@@ -112,6 +114,14 @@ export interface SourceTable {
   readonly columns: readonly SourceColumn[];
   readonly key: readonly SourceColumn[];
   readonly native: NativeTable | undefined;
+  /** Set by `createTables`, whose tables get its mark, and these parts of `create table`. */
+  readonly clauses?: readonly TableClause[];
+}
+
+export interface TableClause {
+  /** The name of the column in the target; undefined for a constraint of the table. */
+  readonly column?: string;
+  readonly sql: string;
 }
 
 /** A column in the catalog of the target. */

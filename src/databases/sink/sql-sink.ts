@@ -22,6 +22,7 @@ import type { PackedBatch } from '../shared/packed-rows.ts';
 import { keyRow, rejectedRows } from '../shared/rejected-rows.ts';
 import { planSteps, withConstants } from '../shared/steps.ts';
 import type { TableMapping } from '../shared/table-options.ts';
+import { CreatedTables } from './created-tables.ts';
 import type { SinkDialect, SinkSession } from './dialect.ts';
 import {
   createTables,
@@ -57,6 +58,7 @@ import {
 import type { SourceInspector, StoredColumn, WriteMode } from './schema.ts';
 import { decideClaim } from './stream-rules.ts';
 import { StreamWriter } from './stream-writer.ts';
+import { renewFeeds } from './table-marks.ts';
 import { type SinkWork, wait } from './work.ts';
 import { chooseMode, type ModeFacts, objectToMode } from './write-mode.ts';
 
@@ -74,6 +76,8 @@ export interface SqlSinkOptions {
   readonly writeAs?: WriteMode | undefined;
   /** What becomes of rows that only the target has. Undefined: a new table must have none. */
   readonly deletes?: 'sweep' | 'keep' | undefined;
+  /** Whether a deleted row stays in the target until the next sweep. */
+  readonly hasLateDeletes?: boolean | undefined;
   /** Whether the rows have versions, and an opposite stream may exist. */
   readonly isTwoWay?: boolean | undefined;
   readonly logger: Logger;
@@ -91,6 +95,9 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   readonly #dialect: SinkDialect<Column>;
   readonly #options: SqlSinkOptions;
   readonly #warned = new Set<string>();
+  readonly #created: CreatedTables<Column>;
+  /** The ids of the tables that `finishTables` has yet to look at. */
+  #unfinished: readonly string[] = [];
   #schema: Introspection<Column> | undefined;
   #registry: Registry = NO_STREAMS;
   #stream: KnownStream | undefined;
@@ -100,6 +107,8 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   constructor(dialect: SinkDialect<Column>, options: SqlSinkOptions) {
     this.#dialect = dialect;
     this.#options = options;
+    const keepsRows = options.deletes === 'keep' || options.hasLateDeletes === true;
+    this.#created = new CreatedTables(dialect, { ...options, keepsRows });
   }
 
   /** Whether it takes rows in the format of PostgreSQL's `copy`. */
@@ -185,9 +194,8 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       const isCreating = this.#options.createTables === true;
       const early = isCreating || dialect.isSynchronous ? await reading : undefined;
       if (isCreating && early !== undefined) {
-        await dialect.transact('origin', signal, (each) =>
-          createTables(dialect, each, early.tables),
-        );
+        const tables = await this.#created.prepare(early, signal);
+        await dialect.transact('origin', signal, (each) => createTables(dialect, each, tables));
       }
       const names = sourceTables(description, this.#options.tables, undefined).map(targetName);
       return await dialect.transact('inspect', signal, function* (session) {
@@ -329,10 +337,9 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     if (install) yield* wait(catalog.setMarks?.(schema.tables, stream));
     const found = yield* wait(catalog.readMarks(schema.tables, stream));
     const marks = new Map(schema.tables.map((table, at) => [table.stored.id, found[at] ?? []]));
-    const feeds = this.#feedsOf(schema, stream).map((feed) => ({
-      ...feed,
-      marks: marks.get(feed.table) ?? feed.marks,
-    }));
+    const feeds = renewFeeds(this.#feedsOf(schema, stream), before?.feeds ?? [], marks);
+    const unfinished = feeds.filter(({ isFinished, table }) => !isFinished && marks.has(table));
+    this.#unfinished = createTables ? unfinished.map(({ table }) => table) : [];
     const entry = writeEntry({
       stream,
       writeAs: writeAs ?? this.#stream?.mode ?? mode,
@@ -422,6 +429,35 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     const writer = this.#writer;
     if (writer === undefined) throw misuse('checkPosition', 'open');
     return writer.checkPosition(cursor, signal);
+  }
+
+  get hasUnfinishedTables(): boolean {
+    return this.#unfinished.length > 0;
+  }
+
+  /**
+   * Adds the defaults, indexes and foreign keys of created tables. Returns true if it has run a
+   * statement, after which the stream has to be opened again.
+   */
+  async finishTables(onStatement: () => void, signal: AbortSignal): Promise<boolean> {
+    const writer = this.#writer;
+    if (writer === undefined) throw misuse('finishTables', 'open');
+    const { schema } = writer;
+    const tables = schema.tables.filter(({ stored }) => this.#unfinished.includes(stored.id));
+    const gaps = await this.#created.readGaps(schema, tables, signal);
+    const hasAltered = await this.#created.close(gaps, onStatement, signal);
+    await this.#dialect.transact('origin', signal, (each) =>
+      writer.recordFinished(each, tables, hasAltered),
+    );
+    this.#unfinished = [];
+    return hasAltered;
+  }
+
+  /** Names what created tables still lack of their sources. */
+  async findGaps(signal: AbortSignal): Promise<readonly { name: string; message: string }[]> {
+    const schema = this.#schema;
+    const gaps = schema ? await this.#created.readGaps(schema, schema.tables, signal) : [];
+    return gaps.map((gap) => ({ name: gap.name, message: this.#created.explain(gap) }));
   }
 
   recordCutOver(atMs: number, signal: AbortSignal): Promise<void> {

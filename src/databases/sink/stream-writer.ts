@@ -18,7 +18,7 @@ import { needsReadBack, type RejectedCounts, updateRejected, writeSteps } from '
 import type { SinkDialect, SinkSession, StreamStore, WriteFault } from './dialect.ts';
 import { type Introspection, introspect, loadRegistry } from './introspect.ts';
 import { NewRows } from './new-rows.ts';
-import { findRivals, guessRivals, writeCutOver } from './registry.ts';
+import { entryName, findRivals, guessRivals, writeCutOver, writeEntry } from './registry.ts';
 import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
 import { explainRefusedMove, type SinkClaim } from './stream-rules.ts';
 import { isReplaced, type Marks } from './table-marks.ts';
@@ -228,6 +228,25 @@ export class StreamWriter<Column extends StoredColumn> {
     if (replaced === undefined) return;
     const message = `${claim.database}: table ${replaced.sql} was dropped, replaced or rebuilt`;
     throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
+  }
+
+  /** In MariaDB and MySQL, `alter table` may give a table another mark, which is stored too. */
+  *recordFinished(
+    { catalog, streams }: SinkSession<Column>,
+    tables: readonly TargetTable<Column>[],
+    isAltered: boolean,
+  ): SinkWork<void> {
+    const { claims, stream } = this.#options.claim;
+    yield* wait(streams.readCursor(stream, true));
+    const entry = (yield* loadRegistry(streams)).entries.find((each) => each.stream === stream);
+    // A later claim has stored an entry of its own.
+    if (entry?.claims !== claims) return;
+    const marks = isAltered ? yield* wait(catalog.readMarks(tables, stream)) : [];
+    const feeds = entry.feeds.map((feed) => {
+      const at = tables.findIndex(({ stored }) => stored.id === feed.table);
+      return at < 0 ? feed : { ...feed, marks: marks[at] ?? feed.marks, isFinished: true };
+    });
+    yield* wait(streams.setProgress(entryName(stream), writeEntry({ ...entry, feeds })));
   }
 
   /** Records that the tables belong to the application now. Every later claim is refused. */

@@ -4,6 +4,7 @@ import { list, quoteName } from '../shared/sql-text.ts';
 import type { SinkDialect } from '../sink/dialect.ts';
 import { runSync } from '../sink/work.ts';
 import type { SqliteDatabase } from './from-sqlite.ts';
+import { SQLITE_SYNTAX } from './sqlite-design.ts';
 import { inSqlite } from './sqlite-error.ts';
 import type { SqliteStoredColumn } from './sqlite-schema.ts';
 import { SqliteStreams, STREAM_TABLES } from './sqlite-streams.ts';
@@ -19,6 +20,7 @@ export function sqliteDialect(
     label,
     cursorTable: 'coxswain_cursor',
     ddl: STREAM_TABLES,
+    syntax: SQLITE_SYNTAX,
     nullKeyCode: 'SQLITE_CONSTRAINT_NOTNULL',
     isSynchronous: true,
     transact: async (access, signal, work) => {

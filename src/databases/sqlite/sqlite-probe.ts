@@ -12,6 +12,7 @@ import {
   type SequenceValues,
 } from '../shared/database-probe.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
+import { QUOTED } from './sqlite-design.ts';
 import { inSqlite, writeSqliteSource } from './sqlite-error.ts';
 import { quoteSqliteText } from './sqlite-triggers.ts';
 
@@ -24,8 +25,6 @@ const ROW_NUMBER = `select name as c0 from pragma_table_info(?) where pk = 1
 const FOREIGN_KEYS = `select distinct m.name as c0, f."table" as c1, f.id as c2
   from sqlite_schema m join pragma_foreign_key_list(m.name) f where m.type = 'table' order by 1, 3`;
 const COUNTER = 'select seq as c0 from sqlite_sequence where name = ?';
-/** Texts, quoted names and comments, in which any word may stand. */
-const QUOTED = /'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--.*|\/\*[\s\S]*?\*\//g;
 
 interface Counter {
   readonly table: string;

@@ -17,6 +17,7 @@ import {
   type SqliteIndex,
   type SqliteTable,
 } from './sqlite-catalog.ts';
+import { readSqliteDesign } from './sqlite-design.ts';
 import { inSqlite } from './sqlite-error.ts';
 import { SqliteStreams } from './sqlite-streams.ts';
 
@@ -109,6 +110,10 @@ function nativeColumn(table: SqliteTable, column: SqliteColumn): NativeColumn {
 export function sqliteInspector(database: SqliteDatabase, clock: Clock): SourceInspector {
   const { label } = database;
   return {
+    readDesigns: (ids, signal) =>
+      inSqlite(database, 'read', { clock, signal }, (connection) =>
+        ids.map((id) => readSqliteDesign(connection, id)),
+      ),
     readCatalog: (names, signal) =>
       inSqlite(database, 'read', { clock, signal }, (connection) => {
         const foreignKeys = readForeignKeys(connection);

@@ -12,8 +12,10 @@ import {
   type StoredTable,
   type TargetTable,
 } from '../sink/schema.ts';
+import { CREATED_MARK, type TableDesign } from '../sink/table-design.ts';
 import type { SqliteConnection } from './from-sqlite.ts';
 import type { SqliteIndex } from './sqlite-catalog.ts';
+import { readSqliteDesign } from './sqlite-design.ts';
 import { sqliteCodeOf } from './sqlite-error.ts';
 import { keyIndexes, readStoredTable, type SqliteStoredColumn } from './sqlite-schema.ts';
 
@@ -34,6 +36,10 @@ export class SqliteTarget implements TargetCatalog<SqliteStoredColumn> {
 
   readTables(names: readonly string[]): readonly (StoredTable<SqliteStoredColumn> | undefined)[] {
     return names.map((name) => readStoredTable(this.#connection, this.#label, name));
+  }
+
+  readDesign(id: string): TableDesign {
+    return readSqliteDesign(this.#connection, id);
   }
 
   readLayouts(tables: readonly SqliteTargetTable[]): readonly string[] {
@@ -143,10 +149,12 @@ function defineColumn(column: SourceColumn): string {
   return `${quoteName(column.target)} ${typeOf(column)}`.trim();
 }
 
-export function proposeTable({ columns, key, mapping }: SourceTable): string {
+export function proposeTable({ clauses, columns, key, mapping }: SourceTable): string {
+  const added = (column: string | undefined, separator: string) =>
+    list(clauses?.filter((each) => each.column === column) ?? [], ({ sql }) => separator + sql, '');
   const definitions = list(
     columns,
-    (each) => defineColumn(each) + (mayBeNull(each) ? '' : ' not null'),
+    (each) => defineColumn(each) + (mayBeNull(each) ? '' : ' not null') + added(each.target, ' '),
   );
   const names = list(key, ({ target }) => quoteName(target));
   // SQLite numbers only a key of one integer. Without this word, it uses deleted ids again.
@@ -154,5 +162,6 @@ export function proposeTable({ columns, key, mapping }: SourceTable): string {
     (each) => each.native?.isIdentity && /^integer$/i.test(typeOf(each)),
   );
   const primary = `primary key (${names}${isNumbered && key.length === 1 ? ' autoincrement' : ''})`;
-  return `create table ${quoteName(mapping.target)} (${definitions}, ${primary})`;
+  const rest = added(undefined, ', ') + (clauses ? ` /* ${CREATED_MARK} */` : '');
+  return `create table ${quoteName(mapping.target)} (${definitions}, ${primary}${rest})`;
 }

@@ -48,6 +48,7 @@ export async function inspectTarget(
 ): Promise<readonly CutOverFinding[]> {
   return [
     ...(await checkMisreadings(access)),
+    ...(await attempt('created-tables', checkCreatedTables, access, shapes)),
     ...(await attempt('large-objects', checkLargeObjects, access, shapes)),
     ...(await attempt('views', checkViews, access, shapes)),
     ...(await attempt('foreign-keys', checkForeignKeys, access, shapes)),
@@ -123,6 +124,13 @@ async function checkMisreadings({
     if ((await count) !== 0) warnings.push({ name: 'meaning', message: text });
   }
   return warnings;
+}
+
+async function checkCreatedTables({
+  signal,
+  sink,
+}: StreamAccess): Promise<readonly CutOverFinding[]> {
+  return sink instanceof SqlSink ? sink.findGaps(signal) : [];
 }
 
 /** With a list of tables, the other schemas of the source may belong to other applications. */

@@ -8,7 +8,9 @@ import type {
   SourceInspector,
   TypeDefinition,
 } from '../../sink/schema.ts';
+import type { TableDesign } from '../../sink/table-design.ts';
 import { withoutSearchPath } from '../catalog.ts';
+import { readPostgresDesign } from '../postgres-design.ts';
 import { tryQuery } from '../target/postgres-attempt.ts';
 import { READ_IDENTITY, readPostgresTables } from '../target/postgres-schema.ts';
 import { cursorRows, PostgresStreams } from '../target/postgres-streams.ts';
@@ -64,6 +66,12 @@ export function postgresInspector(database: SqlDatabase): SourceInspector {
       inTransaction(database, BEGIN_READING, signal, (connection) =>
         readCatalog(connection, database.label, tables),
       ),
+    readDesigns: (ids, signal) =>
+      inTransaction(database, BEGIN_READING, signal, async (connection) => {
+        const designs: TableDesign[] = [];
+        for (const id of ids) designs.push(await readPostgresDesign(connection, id));
+        return designs;
+      }),
     isBroken: (table, constraint, signal) =>
       inTransaction(database, BEGIN_READING, signal, async (connection) => {
         const text = (await connection.query(FIND_BROKEN, [table, constraint])).rows[0]?.[0];

@@ -5,6 +5,7 @@ import { BEGIN_READING, BEGIN_WRITING, list, quoteName, SCHEMA } from '../../sha
 import { inTransaction } from '../../shared/transaction.ts';
 import type { Access, ConflictArbiter, SinkDialect } from '../../sink/dialect.ts';
 import { runAsync } from '../../sink/work.ts';
+import { POSTGRES_SYNTAX } from '../postgres-design.ts';
 import { blamePostgres } from '../postgres-faults.ts';
 import { toPackedRows } from './copied-rows.ts';
 import { findMisreading, isLooseKey, mayChange, respeller } from './postgres-fit.ts';
@@ -39,6 +40,7 @@ export function postgresDialect(
     label,
     cursorTable: `${SCHEMA}.cursor`,
     ddl: STREAM_TABLES,
+    syntax: POSTGRES_SYNTAX,
     nullKeyCode: '23502',
     transact: (access, signal, work) =>
       inTransaction(database, BEGIN[access], signal, (connection) => {

@@ -7,6 +7,7 @@ import {
   type SourceTable,
   type TypeDefinition,
 } from '../../sink/schema.ts';
+import { CREATED_MARK } from '../../sink/table-design.ts';
 import { readTableName } from '../table-name.ts';
 
 const MAX_NAME_BYTES = 63;
@@ -90,6 +91,7 @@ export function proposeTable(
     return [`${alter} type ${typeOf(column)}`, ...nullable];
   });
   const alteration = changes.length === 0 ? '' : `; alter table ${name} ${changes.join(', ')}`;
+  const mark = source.clauses ? `; comment on table ${name} is '${CREATED_MARK}'` : '';
   const key = list(source.key, ({ target }) => quoteName(target));
   const own: readonly TypeDefinition[] =
     schema === undefined
@@ -97,6 +99,6 @@ export function proposeTable(
       : [{ kind: 'schema', name: schema, statement: `create schema ${quote(schema)}` }];
   return {
     definitions: [...own, ...definitionsFor(source.columns)],
-    statement: `create table ${name} (${columns}, primary key (${key}))${alteration}`,
+    statement: `create table ${name} (${columns}, primary key (${key}))${alteration}${mark}`,
   };
 }

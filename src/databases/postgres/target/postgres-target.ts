@@ -9,8 +9,10 @@ import type {
   TargetTable,
   TypeDefinition,
 } from '../../sink/schema.ts';
+import type { TableDesign } from '../../sink/table-design.ts';
 import { withoutSearchPath } from '../catalog.ts';
 import { findRoot, readPartitionColumns } from '../key-advice.ts';
+import { readPostgresDesign } from '../postgres-design.ts';
 import { tryQuery } from './postgres-attempt.ts';
 import { defineColumn, definitionsFor, proposeTable, truncateName } from './postgres-proposals.ts';
 import {
@@ -23,6 +25,8 @@ import { LOCK_SCHEMA } from './postgres-streams.ts';
 
 /** It holds until the transaction ends. */
 export const AS_REPLICA = 'set local session_replication_role = replica';
+
+const PLAN_SCANS = 'set local enable_seqscan = on; set local enable_hashjoin = on';
 
 /** A row of the catalog gets another `xmin` whenever it changes. */
 const LAYOUTS = `
@@ -77,6 +81,10 @@ export class PostgresTarget implements TargetCatalog<PostgresColumn> {
     for (const table of tables)
       if (table !== undefined) this.#oids.set(table.id, table.catalog.oid);
     return tables;
+  }
+
+  readDesign(id: string): Promise<TableDesign> {
+    return readPostgresDesign(this.#connection, id);
   }
 
   async readLayouts(tables: readonly TargetTable[]): Promise<readonly string[]> {
@@ -163,7 +171,8 @@ export class PostgresTarget implements TargetCatalog<PostgresColumn> {
   }
 
   async execute(statement: string): Promise<void> {
-    await this.#connection.query(statement);
+    // The settings for batches would make the check of a foreign key look up each row.
+    await this.#connection.query(`${PLAN_SCANS}; ${statement}`);
   }
 }
 

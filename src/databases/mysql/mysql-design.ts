@@ -1,0 +1,148 @@
+// The defaults, indexes and foreign keys of a table in MariaDB or MySQL.
+import type { SqlConnection, SqlRows } from '../shared/sql-database.ts';
+import { list } from '../shared/sql-text.ts';
+import {
+  type ColumnDefault,
+  type ColumnDesign,
+  CREATED_MARK,
+  type DesignSyntax,
+  type ForeignKeyDesign,
+  type IndexDesign,
+  isNumber,
+  readLiteral,
+  type TableDesign,
+} from '../sink/table-design.ts';
+import { quoteMysqlName, quoteMysqlText } from './mysql-catalog.ts';
+
+const OF_TABLE = 'where table_schema = database() and table_name = ?';
+const COLUMNS = `select column_name, convert(column_type using utf8mb4),
+    convert(column_default using utf8mb4), extra, convert(generation_expression using utf8mb4),
+    version() like '%MariaDB%'
+  from information_schema.columns ${OF_TABLE} order by ordinal_position`;
+const INDEXES = `select index_name, column_name, non_unique = 0, index_type, cast(sub_part as char),
+    collation = 'D' /*!80013 , convert(expression using utf8mb4) */
+  from information_schema.statistics ${OF_TABLE} order by index_name, seq_in_index`;
+const FOREIGN_KEYS = `select constraint_name, column_name, referenced_table_name,
+    referenced_column_name from information_schema.key_column_usage
+  ${OF_TABLE} and referenced_table_schema = database() order by constraint_name, ordinal_position`;
+const ACTIONS = `select constraint_name, lower(delete_rule), lower(update_rule)
+  from information_schema.referential_constraints
+  where constraint_schema = database() and table_name = ?`;
+const COMMENT = `select table_comment from information_schema.tables ${OF_TABLE}`;
+
+export async function readMysqlDesign(connection: SqlConnection, id: string): Promise<TableDesign> {
+  const read = async (text: string) => (await connection.query(text, [id])).rows;
+  const actions = await read(ACTIONS);
+  return {
+    isCreated: (await read(COMMENT))[0]?.[0] === CREATED_MARK,
+    columns: (await read(COLUMNS)).map(columnOf),
+    indexes: groupBy(await read(INDEXES), ([name]) => `${name}`).map(indexOf),
+    foreignKeys: groupBy(await read(FOREIGN_KEYS), ([name]) => `${name}`).map((rows) =>
+      foreignKeyOf(rows, actions),
+    ),
+  };
+}
+
+export function groupBy(rows: SqlRows, idOf: (row: SqlRows[number]) => string): readonly SqlRows[] {
+  const groups = new Map<string, SqlRows>();
+  for (const row of rows) groups.set(idOf(row), [...(groups.get(idOf(row)) ?? []), row]);
+  return [...groups.values()];
+}
+
+/** MySQL's catalog escapes the quotes in an expression, and names each text's character set. */
+function expressionOf(text: string): string {
+  return text.replace(/\\(['\\])/g, '$1').replace(/\b_(utf8\w*|latin1|ascii)'/g, "'");
+}
+
+function columnOf([name, type, given, extra, generated, isMariadb]: SqlRows[number]): ColumnDesign {
+  const read = (text: string) => (isMariadb === '1' ? text : expressionOf(text));
+  // MariaDB shows every default as SQL. MySQL shows a constant as its value.
+  const isSql = isMariadb === '1' || /DEFAULT_GENERATED/.test(`${extra}`);
+  const isSpelled = isSql || /^(bit|(var)?binary)/.test(`${type}`);
+  const sql = typeof given === 'string' && (isSpelled ? read(given) : quoteMysqlText(given));
+  return {
+    name: String(name),
+    type: String(type),
+    default: sql ? defaultOf(sql, `${type}`, isSpelled ? undefined : `${given}`) : undefined,
+    generated: generated ? read(generated) : undefined,
+    isStamped: /on update/i.test(`${extra}`),
+  };
+}
+
+function defaultOf(
+  sql: string,
+  type: string,
+  known: string | undefined,
+): ColumnDefault | undefined {
+  if (sql === 'NULL') return undefined;
+  const bits = /^b'([01]+)'$/.exec(sql)?.[1];
+  const isPortable = !/binary|blob/.test(type) && !sql.includes('\\');
+  const literal = isPortable ? readLiteral(sql) : undefined;
+  return {
+    sql,
+    value: known ?? (bits === undefined ? literal : `${BigInt(`0b${bits}`)}`),
+    isNow: /^(current_timestamp|now)(\(\d?\))?$/i.test(sql),
+    // The catalog shows a character of four bytes as `?`.
+    isGarbled: sql.includes('?'),
+  };
+}
+
+function indexOf(rows: SqlRows): IndexDesign {
+  const [name, , isUnique, type] = rows[0] ?? [];
+  const kind = /^(FULLTEXT|SPATIAL)$/.test(`${type}`) ? type?.toLowerCase() : undefined;
+  const parts = list(rows, ([, column, , , length, isDescending, expression]) => {
+    const part = column ? quoteMysqlName(column) : `(${expressionOf(`${expression}`)})`;
+    return `${part}${length && !kind ? `(${length})` : ''}${isDescending === '1' ? ' desc' : ''}`;
+  });
+  return {
+    name: String(name),
+    columns: rows.flatMap(([, column]) => column ?? []),
+    isUnique: isUnique === '1',
+    isPlain: kind === undefined && rows.every(([, column, , , length]) => column && !length),
+    definition: `(${parts})`,
+    kind,
+  };
+}
+
+function foreignKeyOf(rows: SqlRows, actions: SqlRows): ForeignKeyDesign {
+  const [name, , parent] = rows[0] ?? [];
+  const [, onDelete, onUpdate] = actions.find(([each]) => each === name) ?? [];
+  return {
+    name: String(name),
+    columns: rows.map((row) => String(row[1])),
+    parent: String(parent),
+    parentColumns: rows.map((row) => String(row[3])),
+    actions: onDelete && onUpdate ? [onDelete, onUpdate] : undefined,
+    deferral: '',
+    validity: '',
+  };
+}
+
+const LONG = /text$|blob$|^json$/;
+/** InnoDB's limit of 3,072 bytes for an index, at four bytes a character. */
+const MAX_INDEX_CHARACTERS = 768;
+
+export const MYSQL_SYNTAX: DesignSyntax = {
+  dialect: 'mysql',
+  canAlter: true,
+  quote: quoteMysqlName,
+  constant: (value, type) => {
+    if (type.startsWith('bit') && isNumber(value)) return value;
+    // MySQL takes only an expression as the default of such a column.
+    return LONG.test(type) ? `(${quoteMysqlText(value)})` : quoteMysqlText(value);
+  },
+  now: (type, isUtc) => {
+    const [found, digits = '()'] = /^(?:datetime|timestamp)(\(\d\))?/.exec(type) ?? [];
+    return found && `(${isUtc ? 'utc' : 'current'}_timestamp${digits})`;
+  },
+  prefixLength: (type, columns) => {
+    const most = Math.floor(MAX_INDEX_CHARACTERS / columns);
+    const length = Number(/^var(?:char|binary)\((\d+)\)/.exec(type)?.[1] ?? 0);
+    return LONG.test(type) || length > most ? most : undefined;
+  },
+  stamp: (table, column, trigger) => {
+    const value = `if(new.${column} <=> old.${column}, now(6), new.${column})`;
+    const event = `before update on ${table} for each row`;
+    return `create trigger ${trigger} ${event} set new.${column} = ${value}`;
+  },
+};

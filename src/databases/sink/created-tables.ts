@@ -1,0 +1,141 @@
+// Gives the tables that `createTables` has made the defaults, indexes and foreign keys of their
+// sources. That happens after the first copy, which is faster without them.
+import type { Logger } from '../../contracts/index.ts';
+import { CoxswainError } from '../../errors.ts';
+import { type DesignFacts, type DesignGap, findGaps } from './design-gaps.ts';
+import type { SinkDialect } from './dialect.ts';
+import type { IntrospectedSource, Introspection } from './introspect.ts';
+import type { SourceInspector, SourceTable, StoredColumn, TargetTable } from './schema.ts';
+import { NO_DESIGN, type TableDesign } from './table-design.ts';
+import { wait } from './work.ts';
+
+export interface CreatedTablesOptions {
+  readonly source?: SourceInspector | undefined;
+  /** See `DesignFacts`. */
+  readonly keepsRows: boolean;
+  readonly logger: Logger;
+}
+
+export class CreatedTables<Column extends StoredColumn> {
+  readonly #dialect: SinkDialect<Column>;
+  readonly #options: CreatedTablesOptions;
+  /** Why a statement has failed. It is not tried again. */
+  readonly #failures = new Map<string, string>();
+
+  constructor(dialect: SinkDialect<Column>, options: CreatedTablesOptions) {
+    this.#dialect = dialect;
+    this.#options = options;
+  }
+
+  async #readSources(
+    tables: readonly SourceTable[],
+    signal: AbortSignal,
+  ): Promise<readonly TableDesign[]> {
+    const ids = tables.map(({ native }) => native?.id ?? '');
+    return ids.length === 0 ? [] : ((await this.#options.source?.readDesigns(ids, signal)) ?? []);
+  }
+
+  #findGaps(
+    { catalog }: IntrospectedSource,
+    pairs: DesignFacts['pairs'],
+  ): ReturnType<typeof findGaps> {
+    if (catalog === undefined) return [];
+    const { keepsRows } = this.#options;
+    return findGaps({
+      syntax: this.#dialect.syntax,
+      sourceDialect: catalog.dialect,
+      pairs,
+      keepsRows,
+    });
+  }
+
+  /** Adds the mark, and the clauses that the target can take only in `create table`. */
+  async prepare(source: IntrospectedSource, signal: AbortSignal): Promise<readonly SourceTable[]> {
+    const { syntax } = this.#dialect;
+    const designs = syntax.canAlter ? [] : await this.#readSources(source.tables, signal);
+    const pairs = source.tables.map((from, at) => {
+      const { target: id } = from.mapping;
+      const columns = from.columns.map(({ target: name, type }) => ({
+        name,
+        type,
+        default: undefined,
+        generated: undefined,
+      }));
+      const target = { ...NO_DESIGN, isCreated: true, columns };
+      return { from, id, sql: syntax.quote(id), source: designs[at] ?? NO_DESIGN, target };
+    });
+    const gaps = this.#findGaps(source, pairs).filter(([, gap]) => gap.isCertain);
+    return pairs.map((pair) => ({
+      ...pair.from,
+      clauses: gaps.flatMap(([each, { clause }]) => (each === pair && clause) || []),
+    }));
+  }
+
+  /** The gaps of these tables. Their foreign keys may lead to any table of the schema. */
+  async readGaps(
+    schema: Introspection<Column>,
+    wanted: readonly TargetTable<Column>[],
+    signal: AbortSignal,
+  ): Promise<readonly DesignGap[]> {
+    const targets = await this.#dialect.transact('read', signal, function* ({ catalog }) {
+      const designs = new Map<TargetTable<Column>, TableDesign>();
+      for (const table of wanted)
+        designs.set(table, yield* wait(catalog.readDesign(table.stored.id)));
+      return designs;
+    });
+    const created = wanted.filter((table) => targets.get(table)?.isCreated);
+    const sources = await this.#readSources(
+      created.map(({ from }) => from),
+      signal,
+    );
+    const pairs = schema.tables.map((table) => ({
+      from: table.from,
+      id: table.stored.id,
+      sql: table.sql,
+      source: sources[created.indexOf(table)] ?? NO_DESIGN,
+      target: targets.get(table) ?? NO_DESIGN,
+    }));
+    return this.#findGaps(schema.source, pairs).map(([, gap]) => gap);
+  }
+
+  /** Says what is missing, and ends with the statement that adds it. */
+  explain({ clause, problem, statement }: DesignGap): string {
+    if (statement === undefined) return `${problem}; create the table again with: ${clause?.sql}`;
+    const failure = this.#failures.get(statement);
+    return `${problem}${failure === undefined ? '' : ` (${failure})`}: ${statement}`;
+  }
+
+  /** Closes the gaps that are certain, and returns true if there were any. */
+  async close(
+    gaps: readonly DesignGap[],
+    onStatement: () => void,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    let hasRun = false;
+    const dialect = this.#dialect;
+    const { logger } = this.#options;
+    for (const gap of gaps) {
+      const { isCertain, statement } = gap;
+      if (!isCertain || statement === undefined || this.#failures.has(statement)) continue;
+      hasRun = true;
+      onStatement();
+      logger.info({}, `${dialect.label}: createTables runs ${statement}`);
+      try {
+        // Otherwise MariaDB and MySQL would rebuild the table for each foreign key.
+        const access = dialect.syntax.dialect === 'mysql' ? 'replica' : 'origin';
+        await dialect.transact(access, signal, ({ catalog }) => wait(catalog.execute(statement)));
+      } catch (error) {
+        const reason = signal.aborted ? signal.reason : error;
+        if (!(reason instanceof CoxswainError)) throw error;
+        // A statement that takes longer than the stream waits would do so each time.
+        const isTooSlow = signal.aborted && reason.code === 'ERR_TIMEOUT';
+        const isRefused = !reason.retryable || dialect.blame(reason.cause) !== undefined;
+        if (!isTooSlow && (signal.aborted || !isRefused)) throw error;
+        this.#failures.set(statement, reason.message);
+        logger.warn({}, `${dialect.label}: ${this.explain(gap)}`);
+        signal.throwIfAborted();
+      }
+    }
+    return hasRun;
+  }
+}

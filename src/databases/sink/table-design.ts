@@ -1,0 +1,100 @@
+// What an application needs of a table besides its columns and its key, in terms that all dialects
+// share. `createTables` carries that from the source to the target.
+
+/** A table that `createTables` has made has this comment. All others are the user's design. */
+export const CREATED_MARK = 'Created by coxswain';
+
+export type DialectName = 'postgres' | 'mysql' | 'sqlite';
+
+export interface ColumnDefault {
+  /** In the dialect of its table. */
+  readonly sql: string;
+  /** Set if it is a constant, whose text means the same in every dialect. */
+  readonly value?: string | undefined;
+  /** Whether it is the present time. */
+  readonly isNow?: boolean;
+  /** Whether the catalog may show it with other characters than it has. */
+  readonly isGarbled?: boolean;
+}
+
+export interface ColumnDesign {
+  readonly name: string;
+  readonly type: string;
+  readonly default: ColumnDefault | undefined;
+  /** The expression of a generated column. */
+  readonly generated: string | undefined;
+  /** Whether each update sets it to the present time. */
+  readonly isStamped?: boolean;
+}
+
+export interface IndexDesign {
+  readonly name: string;
+  /** Without its expressions. */
+  readonly columns: readonly string[];
+  readonly isUnique: boolean;
+  /** Whether `columns` and `isUnique` say all about it. */
+  readonly isPlain: boolean;
+  /** What follows the table in `create index`, in the dialect of that table. */
+  readonly definition: string;
+  /** The word before `index`, if that is not `unique`. */
+  readonly kind?: string | undefined;
+  /** In PostgreSQL, the definition of the constraint that it belongs to. */
+  readonly constraint?: string | undefined;
+}
+
+export interface ForeignKeyDesign {
+  /** Undefined in SQLite. */
+  readonly name: string | undefined;
+  readonly columns: readonly string[];
+  /** The `id` of the table. */
+  readonly parent: string;
+  readonly parentColumns: readonly string[];
+  /** Such as `cascade`; undefined if the role cannot see the actions. */
+  readonly actions: readonly [onDelete: string, onUpdate: string] | undefined;
+  /** The clauses for a deferrable key, or one that is `not valid`; otherwise empty. */
+  readonly deferral: string;
+  readonly validity: string;
+}
+
+export interface TableDesign {
+  readonly isCreated: boolean;
+  readonly columns: readonly ColumnDesign[];
+  /** With that of the primary key. */
+  readonly indexes: readonly IndexDesign[];
+  readonly foreignKeys: readonly ForeignKeyDesign[];
+}
+
+export const NO_DESIGN: TableDesign = {
+  isCreated: false,
+  columns: [],
+  indexes: [],
+  foreignKeys: [],
+};
+
+/** How a target writes the parts of a design. Tables and columns are passed quoted. */
+export interface DesignSyntax {
+  readonly dialect: DialectName;
+  /** Whether a table that exists can get defaults and foreign keys. */
+  readonly canAlter: boolean;
+  quote(name: string): string;
+  constant(value: string, type: string): string;
+  /** The present time, for a column of this type; undefined if that type has no such default. */
+  now(type: string, isUtc: boolean): string | undefined;
+  /** The length to which an index must limit a column of this type, if any. */
+  prefixLength?(type: string, columns: number): number | undefined;
+  /** The statements that make each update set the column to the present time. */
+  stamp(table: string, column: string, trigger: string, key: readonly string[]): string;
+}
+
+const NUMBER = /^-?\d+(\.\d+)?(e[-+]?\d+)?$/i;
+const TEXT = /^'((?:[^']|'')*)'$/s;
+
+export function isNumber(text: string): boolean {
+  return NUMBER.test(text);
+}
+
+/** The value of a literal in standard SQL. Every dialect takes 1 and 0 for a boolean. */
+export function readLiteral(sql: string): string | undefined {
+  if (/^(true|false)$/i.test(sql)) return /^true$/i.test(sql) ? '1' : '0';
+  return isNumber(sql) ? sql : TEXT.exec(sql)?.[1]?.replaceAll("''", "'");
+}
