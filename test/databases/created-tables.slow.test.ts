@@ -123,11 +123,41 @@ describe.each(KINDS.filter((kind) => has(kind)))('in %s', (kind) => {
   });
 });
 
+test.skipIf(!has('mysql', 'postgres'))(
+  'MariaDB gets defaults for times and long texts',
+  async () => {
+    const from = await open(
+      'postgres',
+      `create table t (id int primary key, made timestamptz default now(), ok bool default true,
+      note text default 'a\\b', mail text unique); create index by_note on t (note)`,
+    );
+    const to = await open('mysql');
+    const sync = await streams.start(from, to, 'all', created);
+    const [finding, ...others] = await findingsOf(sync);
+    expect([finding.name, others, streams.warnings]).toEqual(['index:t.t_mail_key', [], []]);
+    await to.run(statementOf(finding));
+    await sync.cutOver({ quietMs: 0 });
+    await to.run('insert into t (id) values (1)');
+    expect(await to.rows('select made is null, ok, note from t')).toEqual(['0|1|a\\b']);
+  },
+);
+
+test.skipIf(!has('mysql', 'postgres'))('a key that is refused each time is given up', async () => {
+  const from = await open(
+    'postgres',
+    `create table p (id int primary key);
+    create table c (id int primary key references p on delete set null)`,
+  );
+  const sync = await streams.start(from, await open('mysql'), 'all', created);
+  expect(await namesOf(sync)).toEqual(['foreign-key:c.id']);
+});
+
 describe.skipIf(!has('mysql', 'postgres'))('from MariaDB to PostgreSQL', () => {
   test('what is not certain is a finding, whose statement works', async () => {
     const from = await open(
       'mysql',
-      `create table t (id int primary key, active tinyint(1) not null default 1,
+      `set sql_mode = '';
+      create table t (id int primary key, active tinyint(1) not null default 1,
         n int default (3 + 4), never date default '0000-00-00', flags bit(3) default b'101',
         seen datetime default current_timestamp on update current_timestamp);
       insert into t (id) values (1)`,

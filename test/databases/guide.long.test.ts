@@ -44,7 +44,8 @@ test.skipIf(server === undefined || mariadb === undefined)(
   async () => {
     const [pair, { drop, pool }] = [await openPair('guide_migration'), await openMariadb('guide')];
     await pool.query(`create table customers (id int auto_increment primary key, name text);
-      create table orders (id int auto_increment primary key, customer int);
+      create table orders (id int auto_increment primary key, customer int,
+        foreign key (customer) references customers (id));
       insert into customers (name) values ('Ann'), ('Bo');
       insert into orders (customer) values (2)`);
     const guide = await readFile('docs/guide/database-migration.md', 'utf8');
@@ -55,6 +56,7 @@ test.skipIf(server === undefined || mariadb === undefined)(
     expect(printed).toContain('3 rows have moved');
     const added = await pair.to.query("insert into customers (name) values ('Cy') returning id");
     expect(added.rows[0].id).toBeGreaterThan(2);
+    await expect(pair.to.query('insert into orders (customer) values (9)')).rejects.toThrow('key');
     expect((await pool.query('show triggers'))[0]).toEqual([]);
     await Promise.all([pair.close(), drop()]);
   },

@@ -4,6 +4,7 @@ import { fromMysql2, fromPg, fromSqlite, sourceReaders, syncTables } from 'coxsw
 import mysql from 'mysql2/promise';
 import pg from 'pg';
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
+import { readMysqlSequences } from '../../src/databases/mysql/mysql-sequences.ts';
 import { hasty } from '../support/databases/hasty-clock.ts';
 import { mariadb } from '../support/databases/mariadb.ts';
 import { server } from '../support/databases/pair.ts';
@@ -139,6 +140,12 @@ test.skipIf(!has('sqlite', 'mysql'))('moving a counter in MariaDB causes no copy
   await awaitNextSecond();
   expect((await first.cutOver(quiet)).sequences).toMatchObject([{ last: '2' }]);
   expect(streams.warnings).toEqual([]);
+});
+
+test("MySQL's counter is found after a tablespace", async () => {
+  const table = 'CREATE TABLE `t` (\n) /*!50100 TABLESPACE `a` */ ENGINE=InnoDB AUTO_INCREMENT=51';
+  const query = async (text) => ({ rows: [text.startsWith('show') ? ['t', table] : ['id', '1']] });
+  expect([...(await readMysqlSequences({ query }, 't'))]).toEqual([['id', { last: 50n }]]);
 });
 
 describe.skipIf(!has('postgres'))('a cutover from PostgreSQL', () => {

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { ADOPTED } from '../../src/databases/mysql/mysql-installer.ts';
 import { readRegistry } from '../../src/databases/sink/registry.ts';
+import { CREATED_MARK } from '../../src/databases/sink/table-design.ts';
 import { isReplaced } from '../../src/databases/sink/table-marks.ts';
 import { SqliteTarget } from '../../src/databases/sqlite/sqlite-target.ts';
 
@@ -22,6 +23,10 @@ test('the marks and claims that 0.8.0 has stored in a target are still found', (
 
 test('a source that 0.8.0 has marked as a dump of the schema is still recognised', () => {
   expect(ADOPTED).toBe(stored.adopted);
+});
+
+test('a table that 0.9.0 has created is still recognised', () => {
+  expect(CREATED_MARK).toBe('Created by coxswain');
 });
 
 test('the record of a cutover that 0.9.0 has stored is still found', () => {

@@ -17,7 +17,7 @@ import { quoteMysqlName, quoteMysqlText } from './mysql-catalog.ts';
 const OF_TABLE = 'where table_schema = database() and table_name = ?';
 const COLUMNS = `select column_name, convert(column_type using utf8mb4),
     convert(column_default using utf8mb4), extra, convert(generation_expression using utf8mb4),
-    version() like '%MariaDB%'
+    version() like '%MariaDB%', collation_name, is_nullable = 'YES'
   from information_schema.columns ${OF_TABLE} order by ordinal_position`;
 const INDEXES = `select index_name, column_name, non_unique = 0, index_type, cast(sub_part as char),
     collation = 'D' /*!80013 , convert(expression using utf8mb4) */
@@ -54,7 +54,9 @@ function expressionOf(text: string): string {
   return text.replace(/\\(['\\])/g, '$1').replace(/\b_(utf8\w*|latin1|ascii)'/g, "'");
 }
 
-function columnOf([name, type, given, extra, generated, isMariadb]: SqlRows[number]): ColumnDesign {
+function columnOf(row: SqlRows[number]): ColumnDesign {
+  const [name, type, given, extra, generated, isMariadb, collation, isNullable] = row;
+  const text = collation ? ` collate ${collation}` : '';
   const read = (text: string) => (isMariadb === '1' ? text : expressionOf(text));
   // MariaDB shows every default as SQL. MySQL shows a constant as its value.
   const isSql = isMariadb === '1' || /DEFAULT_GENERATED/.test(`${extra}`);
@@ -65,6 +67,7 @@ function columnOf([name, type, given, extra, generated, isMariadb]: SqlRows[numb
     type: String(type),
     default: sql ? defaultOf(sql, `${type}`, isSpelled ? undefined : `${given}`) : undefined,
     generated: generated ? read(generated) : undefined,
+    attributes: `${type}${text}${isNullable === '1' ? '' : ' not'} null`,
     isStamped: /on update/i.test(`${extra}`),
   };
 }

@@ -2,6 +2,7 @@
 // sources. That happens after the first copy, which is faster without them.
 import type { Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import { sqlStateOf } from '../shared/database-error.ts';
 import { type DesignFacts, type DesignGap, findGaps } from './design-gaps.ts';
 import type { SinkDialect } from './dialect.ts';
 import type { IntrospectedSource, Introspection } from './introspect.ts';
@@ -16,11 +17,14 @@ export interface CreatedTablesOptions {
   readonly logger: Logger;
 }
 
+const MAX_TRIES = 3;
+
 export class CreatedTables<Column extends StoredColumn> {
   readonly #dialect: SinkDialect<Column>;
   readonly #options: CreatedTablesOptions;
   /** Why a statement has failed. It is not tried again. */
   readonly #failures = new Map<string, string>();
+  readonly #tries = new Map<string, number>();
 
   constructor(dialect: SinkDialect<Column>, options: CreatedTablesOptions) {
     this.#dialect = dialect;
@@ -127,15 +131,23 @@ export class CreatedTables<Column extends StoredColumn> {
       } catch (error) {
         const reason = signal.aborted ? signal.reason : error;
         if (!(reason instanceof CoxswainError)) throw error;
-        // A statement that takes longer than the stream waits would do so each time.
-        const isTooSlow = signal.aborted && reason.code === 'ERR_TIMEOUT';
-        const isRefused = !reason.retryable || dialect.blame(reason.cause) !== undefined;
-        if (!isTooSlow && (signal.aborted || !isRefused)) throw error;
+        if (!this.#isHopeless(statement, reason, signal.aborted)) throw error;
         this.#failures.set(statement, reason.message);
         logger.warn({}, `${dialect.label}: ${this.explain(gap)}`);
         signal.throwIfAborted();
       }
     }
     return hasRun;
+  }
+
+  #isHopeless(statement: string, error: CoxswainError, isAborted: boolean): boolean {
+    // A statement that takes longer than the stream waits would do so each time.
+    if (isAborted) return error.code === 'ERR_TIMEOUT';
+    if (!error.retryable || this.#dialect.blame(error.cause) !== undefined) return true;
+    // Without an SQLSTATE, the connection was lost. Others may be for a lock, or for good.
+    if (sqlStateOf(error.cause) === undefined) return false;
+    const tries = (this.#tries.get(statement) ?? 0) + 1;
+    this.#tries.set(statement, tries);
+    return tries >= MAX_TRIES;
   }
 }

@@ -190,11 +190,16 @@ function defaultGap(
   const isCertain = isTranslated && !given.isGarbled && converterOf(pair, column) === undefined;
   const { target } = pair.from.mapping;
   const advice = isCertain ? '' : '; check what it means in the target';
-  const alter = `alter table ${pair.sql} alter column ${syntax.quote(column.target)}`;
+  const name = syntax.quote(column.target);
+  // MySQL's `set default` refuses some expressions that `modify` takes.
+  const change =
+    stored.attributes !== undefined && sql.startsWith('(')
+      ? `modify ${name} ${stored.attributes}`
+      : `alter column ${name} set`;
   return {
     name: `default:${target}.${column.target}`,
     problem: `column ${column.target} of ${target} lacks its default${advice}`,
-    statement: syntax.canAlter ? `${alter} set default ${sql}` : undefined,
+    statement: syntax.canAlter ? `alter table ${pair.sql} ${change} default ${sql}` : undefined,
     isCertain,
     clause: { column: column.target, sql: `default ${sql}` },
   };

@@ -23,6 +23,8 @@ export interface ColumnDesign {
   readonly default: ColumnDefault | undefined;
   /** The expression of a generated column. */
   readonly generated: string | undefined;
+  /** In MariaDB and MySQL, what `modify` has to repeat between its name and its default. */
+  readonly attributes?: string;
   /** Whether each update sets it to the present time. */
   readonly isStamped?: boolean;
 }

@@ -2,6 +2,7 @@
 // expects `verify` to name exactly those. After `cutOver`, it tries the target.
 import type { CutOverFinding } from 'coxswain/databases';
 import { typeOf } from './column-types.ts';
+import { checkCreatedKeys } from './created-keys.ts';
 import { fieldOf, messageOf } from './database.ts';
 import { Dice } from './dice.ts';
 import type { Judge, Rows } from './judge.ts';
@@ -124,11 +125,12 @@ export class Inspection {
     await stream.clearCutOver();
     world.count('cut-overs');
     world.count('cut-overs with warnings', Number(outcome.length > 0));
-    await this.#checkForeignKeys(outcome.some((warning) => warning.includes('foreign key')));
+    await this.#checkForeignKeys(outcome.some((warning) => warning.includes('break the')));
+    if (world.plan.target === 'createTables') await checkCreatedKeys(world, accept);
     for (const table of world.listed) {
       const numbered = table.columns.find(({ type }) => type.endsWith('serial'));
       if (numbered === undefined) continue;
-      const warning = outcome.find((each) => each.includes(` of ${table.name}`));
+      const warning = outcome.find((each) => each.includes(` of ${table.name} is numbered`));
       if (warning === undefined) await this.#insertWithoutId(table);
       else if (!this.#losesNumbering(numbered)) throw new Broken('wrong verdict', warning);
     }
@@ -153,7 +155,7 @@ export class Inspection {
     world.count('inserts without an id after a cut-over');
   }
 
-  /** Only a target with the same schema has foreign keys. */
+  /** Created tables have no foreign key that the source does not enforce. */
   async #checkForeignKeys(isWarned: boolean): Promise<void> {
     const world = this.#world;
     const { admin, kind } = world.target;
