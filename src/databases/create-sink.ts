@@ -24,8 +24,7 @@ export function createSink(
 ): ChangeSink {
   const { createTables, deletes, from, takeOver = false, to, writeAs } = options;
   const all: SqlSinkOptions = {
-    tables: tables.map((table) => ({ ...table, convert: table.convert ?? options.convert })),
-    convert: options.convert,
+    tables,
     source: inspectorOf(from, clock),
     install,
     takeOver,

@@ -23,9 +23,10 @@ export async function selectTables(
   options: SyncTablesOptions,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<TableSelection> {
-  const { constants, except = [], from, tables } = options;
+  const { constants, convert, except = [], from, tables } = options;
   if (tables !== 'all') {
-    if (options.except === undefined) return { tables: readTableOptions(tables, constants) };
+    if (options.except === undefined)
+      return { tables: readTableOptions(tables, constants, convert) };
     throw invalidOption('syncTables: except', except, "given only with tables: 'all'");
   }
   const { signal } = new AbortController();
@@ -50,7 +51,7 @@ export async function selectTables(
     const now = (await listTables(from, clock, each)).map(({ name }) => name);
     return now.filter((name) => !names.includes(name) && !except.includes(name));
   };
-  return { tables: readTableOptions(names, constants), all: { skipped, findOmitted } };
+  return { tables: readTableOptions(names, constants, convert), all: { skipped, findOmitted } };
 }
 
 async function listTables(

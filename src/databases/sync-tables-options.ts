@@ -62,8 +62,9 @@ export interface SyncTablesOptions {
   readonly writeAs?: 'replica' | 'origin' | undefined;
   /**
    * Changes values on their way, in all tables: `{ createdAt: 'unixMs' }` converts each column of
-   * that name, and a function gets every value outside the key. Default: values stay as they are,
-   * but zero dates from MariaDB and MySQL become null in PostgreSQL.
+   * that name, and a function gets every value outside the key. A column whose two types are
+   * ambiguous needs a converter of its own. Default: values stay as they are, but
+   * zero dates from MariaDB and MySQL become null in PostgreSQL.
    */
   readonly convert?: Converters | undefined;
   /**

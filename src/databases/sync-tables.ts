@@ -13,6 +13,7 @@ import { TableSync } from './pipeline/table-sync.ts';
 import { PostgresProbe } from './postgres/postgres-probe.ts';
 import { TableReader } from './postgres/source/table-reader.ts';
 import { selectTables, type TableSelection } from './select-tables.ts';
+import type { ConvertedColumn } from './shared/converters.ts';
 import type { DatabaseProbe } from './shared/database-probe.ts';
 import { detectSilence } from './shared/detect-silence.ts';
 import { isMysqlDatabase } from './shared/sql-database.ts';
@@ -80,7 +81,8 @@ export async function assembleStream(
   const isMysql = isMysqlDatabase(options.from);
   const { signal } = new AbortController();
   const hasZeroDates = isMysql && 'connect' in options.to && !isMysqlDatabase(options.to);
-  const converters = { convert: options.convert, tables, hasZeroDates };
+  const onZeroDate = hasZeroDates ? warnOfZeroDates(logger) : undefined;
+  const converters = { tables, convertsKeys: sink instanceof SqlSink, onZeroDate };
   const isSwept = options.deletes !== 'keep';
   const naming = { name: options.name, isAll: all !== undefined };
   // With `deletes: 'keep'`, rows that the source has deleted may stay anyway.
@@ -126,6 +128,16 @@ export async function assembleStream(
     }),
   });
   return { sync, checked };
+}
+
+/** Warns once for each column. */
+function warnOfZeroDates(logger: Logger): (column: ConvertedColumn) => void {
+  const warned = new Set<string>();
+  return ({ name, table }) => {
+    const fact = `column ${name} of table ${table} has zero dates, which become null in PostgreSQL`;
+    if (!warned.has(fact)) logger.warn({ table }, `${fact}; the option convert can choose a date`);
+    warned.add(fact);
+  };
 }
 
 /** Returns undefined for a source or sink that is not a database. */

@@ -22,7 +22,10 @@ test.skipIf(!has('mysql', 'postgres'))('MyISAM, NUL and zero dates are named', a
   const sync = await streams.start(from, to, ['codes'], options);
   const reason = expect.stringContaining('table codes uses MyISAM');
   expect(sync.status().blindSpots).toEqual([{ table: 'codes', reason }]);
-  expect(write.mock.calls).toEqual([[expect.stringContaining('2 rows are rejected')]]);
+  expect(write.mock.calls).toEqual([
+    [expect.stringContaining('column d of table codes has zero dates')],
+    [expect.stringContaining('2 rows are rejected')],
+  ]);
   expect((await sync.rejected()).map(({ message }) => message).sort()).toEqual([
     expect.stringContaining('column d has a zero date'),
     expect.stringContaining('column t has a NUL character'),

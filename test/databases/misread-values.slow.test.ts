@@ -1,10 +1,11 @@
 // A target compares values as it has read them, so `verify` cannot see that their meaning changed.
-import { describe, expect, test } from 'vitest';
+import { fromPg } from 'coxswain/databases';
+import pg from 'pg';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { lacks, useSides } from '../support/databases/two-sides.ts';
-import { recordingLogger } from '../support/open-cluster/members.ts';
 
 const open = useSides('misread_values');
-const strict = { quietMs: 0, strict: true };
+const REFUSAL = { code: 'ERR_SCHEMA', message: expect.stringContaining('the option convert') };
 
 async function create(source: string, given: string, target: string, own: string, value: string) {
   const sides = open(source, target);
@@ -12,76 +13,135 @@ async function create(source: string, given: string, target: string, own: string
   await from.run(`create table ${table} (id int primary key, v ${given}, note text);
     insert into ${table} values (1, ${value}, 'a')`);
   await to.run(`create table ${table} (id int primary key, v ${own}, note text)`);
-  return sides;
+  const text = target === 'postgres' ? 'v::text' : 'cast(v as char)';
+  return { ...sides, stored: async () => (await to.rows(`select ${text} from ${table}`)).join() };
 }
 
-for (const [source, given, target, own, value] of [
-  ['mariadb', 'bigint', 'postgres', 'interval', '1000000'],
-  ['sqlite', 'integer', 'postgres', 'date', '101010'],
-  ['postgres', 'integer', 'postgres', 'bit varying', '10'],
-  ['mariadb', 'blob', 'postgres', 'text', "'tea'"],
-  ['postgres', 'bytea', 'mariadb', 'text', "'tea'"],
-  ['postgres', 'text', 'postgres', 'bytea', String.raw`'a\\b'`],
+for (const [source, given, target, own, value, converter, stored] of [
+  ['mariadb', 'bigint', 'postgres', 'interval', '90000000', 'microseconds', '00:01:30'],
+  ['postgres', 'bigint', 'postgres', 'interval', '90000', 'milliseconds', '00:01:30'],
+  ['sqlite', 'integer', 'postgres', 'interval', '90', 'seconds', '00:01:30'],
+  ['sqlite', 'integer', 'postgres', 'date', '86400', 'unixSeconds', '1970-01-02'],
+  ['postgres', 'integer', 'postgres', 'bit varying', '10', 'asIs', '10'],
+  ['mariadb', 'blob', 'postgres', 'text', "'tää'", 'utf8Text', 'tää'],
+  ['postgres', 'bytea', 'mariadb', 'text', "'tea'", 'utf8Text', 'tea'],
+  ['postgres', 'text', 'postgres', 'bytea', String.raw`'\x41'`, 'utf8Bytes', '\\x5c783431'],
 ]) {
   test.skipIf(lacks(source, target))(
-    `${given} from ${source} into ${own} in ${target} warns, and fails a strict cutOver`,
+    `${given} from ${source} into ${own} in ${target} is refused without ${converter}`,
     async () => {
-      const { sync: start, table } = await create(source, given, target, own, value);
-      const { lines, logger } = recordingLogger();
-      const sync = await start([table], { logger });
-      await sync.caughtUp();
-      const facts = `column v of \\S*${table}\\S* has the type ${own}, .* the source has ${given}`;
-      const warning = expect.stringMatching(new RegExp(facts, 'i'));
-      expect(lines).toEqual([warning]);
-      expect(await sync.cutOver({ dryRun: true, accept: ['meaning'] })).toMatchObject({
-        rows: 1,
-        warnings: [warning],
-      });
-      await expect(sync.cutOver(strict)).rejects.toMatchObject({ code: 'ERR_CUT_OVER' });
+      const sides = await create(source, given, target, own, value);
+      await expect(sides.sync([sides.table])).rejects.toMatchObject(REFUSAL);
+      const sync = await sides.sync([sides.table], { convert: { v: converter } });
+      expect(await sync.verify()).toMatchObject({ equal: true });
+      expect(await sides.stored()).toBe(stored);
+      await sync.close();
+      await expect(sides.sync([sides.table])).rejects.toMatchObject(REFUSAL);
     },
   );
 }
 
-for (const [source, given, target, own, value] of [
-  ['mariadb', 'bit(8)', 'postgres', 'bit(8)', '10'],
-  ['mariadb', 'bit(8)', 'postgres', 'bytea', '10'],
-  ['mariadb', 'time', 'postgres', 'interval', "'01:00'"],
-  ['postgres', 'bytea', 'sqlite', 'text', "'tea'"],
-  ['sqlite', 'any', 'postgres', 'bytea', "x'00ff'"],
+for (const [source, given, target, own, value, stored] of [
+  ['mariadb', 'bit(8)', 'postgres', 'bit(8)', '10', '00001010'],
+  ['mariadb', 'bit(8)', 'postgres', 'bytea', '10', '\\x0a'],
+  ['mariadb', 'time', 'postgres', 'interval', "'01:00'", '01:00:00'],
+  ['sqlite', 'any', 'postgres', 'bytea', "x'00ff'", '\\x00ff'],
+  ['sqlite', 'text', 'postgres', 'text', String.raw`'\x41'`, '\\x41'],
+  ['postgres', 'text', 'mariadb', 'varbinary(9)', String.raw`'\x41'`, '\\x41'],
 ]) {
   test.skipIf(lacks(source, target))(
-    `${given} from ${source} into ${own} in ${target} passes a strict cutOver`,
+    `${given} from ${source} into ${own} in ${target} needs no converter`,
     async () => {
-      const { sync: start, table } = await create(source, given, target, own, value);
-      expect(await (await start([table])).cutOver(strict)).toMatchObject({ rows: 1 });
+      const sides = await create(source, given, target, own, value);
+      // The converter of another column must not change how this one is read.
+      await (await sides.sync([sides.table], { convert: { note: (text) => text } })).caughtUp();
+      expect(await sides.stored()).toBe(stored);
     },
   );
 }
 
-describe.skipIf(lacks('postgres'))('the warning of a number in an interval column', () => {
-  const createDurations = () => create('postgres', 'bigint', 'postgres', 'interval', '1000000');
-  const micros = { v: (text: string) => `${text} microseconds` };
-  const other = { note: (text: string) => text };
+for (const [source, target, own, value, converter, stored] of [
+  ['sqlite', 'postgres', 'text', "cast('tea' as blob)", 'utf8Text', 'tea'],
+  ['sqlite', 'mariadb', 'text', "cast('tea' as blob)", 'utf8Text', 'tea'],
+  ['sqlite', 'postgres', 'bytea', String.raw`'\x41'`, 'utf8Bytes', '\\x5c783431'],
+  ['postgres', 'postgres', 'interval', "'90'", 'seconds', '00:01:30'],
+  ['postgres', 'postgres', 'date', "'today'", () => '2020-01-02', '2020-01-02'],
+]) {
+  test.skipIf(lacks(source, target))(
+    `${value} in a text column of ${source} is rejected by ${own} in ${target}`,
+    async () => {
+      const sides = await create(source, 'text', target, own, value);
+      const first = await sides.sync([sides.table]);
+      expect(await first.verify()).toMatchObject({ equal: false, rejected: 1, missing: [{}] });
+      await first.close();
+      await (await sides.sync([sides.table], { convert: { v: converter } })).caughtUp();
+      expect(await sides.stored()).toBe(stored);
+    },
+  );
+}
+
+test.skipIf(lacks('postgres'))('one function for all columns names no meaning', async () => {
+  const { sync, table } = await create('postgres', 'bigint', 'postgres', 'interval', '1');
+  const keep = (text: string) => text;
+  await expect(sync([table], { convert: keep })).rejects.toMatchObject(REFUSAL);
+  const shadowed = sync([{ from: table, convert: keep }], { convert: { v: 'seconds' } });
+  await expect(shadowed).rejects.toMatchObject(REFUSAL);
+  await sync([{ from: table, convert: { note: keep } }], { convert: { v: 'seconds' } });
+});
+
+describe.skipIf(lacks('postgres', 'mariadb'))('from a server that is not in UTC', () => {
+  async function createIn(zone: string, given: string, target: string, own: string, value: string) {
+    const sides = await create('postgres', given, target, own, `'${value}'`);
+    const pool = new pg.Pool({ ...sides.from.pool.options, options: `-c timezone=${zone}` });
+    let sync: Awaited<ReturnType<typeof sides.sync>>;
+    onTestFinished(() => Promise.resolve(sync?.close()).then(() => pool.end()));
+    const start = async (v?: object) => {
+      sync = await sides.sync([sides.table], { from: fromPg(pool), ...(v && { convert: { v } }) });
+      return sync;
+    };
+    return { ...sides, start };
+  }
+  const BERLIN = { zone: 'Europe/Berlin' };
 
   test.each([
-    ['ends with a converter of the table', micros, undefined, 0],
-    ['ends with a converter of the stream', other, micros, 0],
-    ['stays with a converter for another column', other, other, 1],
-    ['stays with one function for all columns', undefined, other.note, 1],
-  ])('%s', async (_, own, convert, count) => {
-    const { sync: start, table } = await createDurations();
-    const sync = await start([{ from: table, convert: own }], { convert });
-    expect((await sync.cutOver({ dryRun: true, accept: ['meaning'] })).warnings).toHaveLength(
-      count,
-    );
+    ['timestamptz', 'postgres', 'timestamp', '2026-07-01 10:00:00.000001Z', '12:00:00.000001'],
+    ['timestamptz', 'mariadb', 'datetime', '2026-01-01 10:00:00Z', '11:00:00'],
+    ['timestamp', 'postgres', 'timestamptz', '2026-07-01 12:00:00', '10:00:00'],
+    ['timestamp', 'postgres', 'timestamptz', '2026-10-25 02:30:00', '00:30:00'],
+    ['timestamp', 'mariadb', 'timestamp null', '2026-01-01 12:00:00', '11:00:00'],
+  ])('%s into %s %s needs a zone, for %s', async (given, target, own, value, time) => {
+    const { start, table, to } = await createIn('Europe/London', given, target, own, value);
+    await expect(start()).rejects.toThrow("the source's time zone is Europe/London");
+    expect(await (await start(BERLIN)).verify()).toMatchObject({ equal: true });
+    const inUtc =
+      target === 'postgres' ? "(v at time zone 'UTC')" : "convert_tz(v, @@time_zone, '+00:00')";
+    const stored = own.match(/tz|null/) ? inUtc : 'v';
+    const isRight = `${stored} = '${value.slice(0, 11)}${time}'`;
+    expect(await to.rows(`select id from ${table} where ${isRight}`)).toEqual([[1]]);
   });
 
-  test('ends at the next start after the type was changed', async () => {
-    const { sync: start, table, to } = await createDurations();
-    const sync = await start([table]);
-    await expect(sync.cutOver(strict)).rejects.toThrow('as seconds');
-    await sync.close();
-    await to.run(`alter table ${table} alter v type bigint using extract(epoch from v)`);
-    expect(await (await start([table])).cutOver(strict)).toMatchObject({ rows: 1 });
+  test('a time that the clocks have skipped is rejected', async () => {
+    const sides = await createIn('UTC', 'timestamp', 'postgres', 'timestamptz', '2026-03-29 02:30');
+    await expect((await sides.start(BERLIN)).caughtUp()).rejects.toThrow('have skipped');
+  });
+
+  test('a zone is refused where it would move the times, or does not exist', async () => {
+    const sides = await createIn('Asia/Tokyo', 'timestamp', 'postgres', 'timestamp', '2026-01-01');
+    await expect(sides.start(BERLIN)).rejects.toThrow('would move each time');
+    await expect(sides.start({ zone: 'Berlin' })).rejects.toMatchObject({
+      code: 'ERR_INVALID_OPTION',
+    });
+    await (await sides.start()).caughtUp();
   });
 });
+
+for (const source of ['postgres', 'mariadb']) {
+  test.skipIf(lacks(source, 'sqlite'))(`numbers from ${source} are numbers in SQLite`, async () => {
+    const { from, sync: start, table, to } = open(source, 'sqlite');
+    await from.run(`create table ${table} (id decimal(20) primary key, price decimal(30, 2));
+      insert into ${table} values (9, 9.99), (10, 100.5), (11, 12345678901234567890.01)`);
+    const sync = await start([table], { createTables: true });
+    await expect(sync.caughtUp()).rejects.toThrow('has too many digits');
+    expect(await to.rows(`select max(id), max(price) from ${table}`)).toEqual([[10, 100.5]]);
+  });
+}

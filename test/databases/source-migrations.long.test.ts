@@ -290,7 +290,9 @@ for (const { isPresent, name, open } of DIALECTS) {
       await run(`update ${readers} set seen_at = seen_at - ${earlier}`);
       await later();
       await later();
-      expect(warnings).toEqual([expect.stringMatching(/one"+ is not running.*uninstall\(\)/)]);
+      expect(warnings).toEqual([
+        expect.stringMatching(/one"+ with the id \S+ is not running.*uninstall\(\)/),
+      ]);
     });
   });
 }

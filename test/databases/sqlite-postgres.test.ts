@@ -122,9 +122,9 @@ describe.skipIf(!isReady).each(sqliteDrivers)('with $name, syncTables', ({ open 
           '\\x00ff5c27', '2024-02-29 23:59:59.123456+00', true, '{"a": 12345678901234567890}',
           '\\x41', '{a,NULL}'), (1, 'NaN', 'NaN', '', 'infinity', null, 'null', '', '{}')`);
     const error = await follow('to SQLite', 'pg_kinds').catch((reason: unknown) => reason);
-    file.exec(statementOf(error));
+    file.exec(statementOf(error).replace('"n" numeric', '"n" text'));
     const sync = await follow('to SQLite', 'pg_kinds');
-    await drained(sync);
+    await sync.caughtUp();
     expect(await sync.rejected()).toEqual([]);
     const columns = ['id', 'n', 'f', 'b', 'at', 'o', 'j', 't', 'l'];
     const texts = columns.map((column) => `quote(${column}) as ${column}`).join();

@@ -289,7 +289,7 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('syncTables with $name', ({ open
     const create = await refused(['fine'], 'create table "fine"');
     to.exec((create.split('not exist: ')[1] ?? '').replace(', "n" INT', ''));
     const alter = await refused(['fine'], 'alter table "fine" add column "n" INT');
-    to.exec(alter.split('column: ')[1] ?? '');
+    to.exec(alter.split('run this: ')[1] ?? '');
     await follow(['fine']);
     const itself = { to: fromSqlite(from) };
     await expect(follow(['fine'], itself)).rejects.toThrow('is itself a source');

@@ -1,5 +1,4 @@
-// Sixteen bytes become a `uuid` in PostgreSQL, also in a key, which cannot have a converter.
-import { readFileSync } from 'node:fs';
+// Sixteen bytes become a `uuid` in PostgreSQL, also in a key.
 import { describe, expect, test } from 'vitest';
 import { lacks, useSides } from '../support/databases/two-sides.ts';
 
@@ -23,7 +22,10 @@ for (const [source, { literal, type }] of Object.entries(SOURCES)) {
           (${id('ff')}, ${id('00')})`);
       await to.run(`create table ${table} (id uuid primary key, other uuid);
         insert into ${table} values ('${uuid('80')}', null)`);
-      const sync = await start([table], { deletes: 'sweep' });
+      const sync = await start([table], {
+        deletes: 'sweep',
+        convert: { id: 'uuid', other: 'uuid' },
+      });
       await sync.caughtUp();
       return { from, to, sync, table, rows: () => to.rows(`select * from ${table} order by id`) };
     }
@@ -60,48 +62,36 @@ for (const [source, { literal, type }] of Object.entries(SOURCES)) {
   });
 }
 
-describe.skipIf(lacks('mariadb', 'postgres'))('the bytes of uuid_to_bin', () => {
-  const strict = { quietMs: 0, strict: true };
-  const plain = '3f06af63a93c11e49797080027000001';
-  const swapped = '11e4a93c3f06af639797080027000001';
+test.skipIf(lacks('mariadb', 'postgres'))(
+  'swappedUuid undoes the swap of uuid_to_bin',
+  async () => {
+    const original = '3f06af63-a93c-11e4-9797-080027000001';
+    const swapped = "x'11e4a93c3f06af639797080027000001'";
+    const { from, sync: start, table, to } = open('mariadb', 'postgres');
+    await from.run(`create table ${table} (id binary(16) primary key, other binary(16));
+    insert into ${table} values (${swapped}, ${swapped})`);
+    await to.run(`create table ${table} (id uuid primary key, other uuid)`);
+    await expect(start([table])).rejects.toThrow(
+      `for ${table}.id, ${table}.other, the target would`,
+    );
+    const wrong = await start([table], { convert: { id: 'uuid', other: 'uuid' } });
+    await wrong.caughtUp();
+    await wrong.close();
+    // Another converter copies the table again, and sweeps the misread key.
+    const sync = await start([table], { convert: { id: 'swappedUuid', other: 'swappedUuid' } });
+    expect(await sync.verify()).toMatchObject({ equal: true, rows: 1 });
+    expect(await to.rows(`select * from ${table}`)).toEqual([[original, original]]);
+    await from.run(`delete from ${table}`);
+    await sync.caughtUp();
+    expect(await to.rows(`select * from ${table}`)).toEqual([]);
+  },
+);
 
-  async function start(values: readonly string[], convert?: object) {
-    const { from, sync, table, to } = open('mariadb', 'postgres');
-    await from.run(`create table ${table} (id binary(16) primary key, \`Of\` binary(16));
-      insert into ${table} values ${values.map((each) => `(x'${each}', x'${each}')`)}`);
-    await to.run(`create table ${table} (id uuid primary key, "Of" uuid)`);
-    return { table, to, sync: await sync([{ from: table, convert }]) };
-  }
-
-  test('pass a strict cutOver if they are not swapped, however they begin', async () => {
-    const { sync } = await start([plain, `1${plain.slice(1)}`, '0'.repeat(32), 'f'.repeat(32)]);
-    expect(await sync.cutOver(strict)).toMatchObject({ rows: 4 });
-  });
-
-  test('fail a strict cutOver if one is swapped, with a query that finds it', async () => {
-    const { sync, to } = await start([plain, swapped]);
-    await expect(sync.cutOver(strict)).rejects.toThrow('uuid_to_bin');
-    const { warnings } = await sync.cutOver({ quietMs: 0, accept: ['meaning'] });
-    expect(warnings).toEqual(['id', 'Of'].map((name) => expect.stringContaining(`column ${name}`)));
-    const id = '11e4a93c-3f06-af63-9797-080027000001';
-    for (const warning of warnings)
-      expect(await to.rows(warning.split(', run ')[1])).toEqual([[id, id]]);
-  });
-
-  test('are the original UUID after the statement in the guide', async () => {
-    const { sync, table, to } = await start([swapped]);
-    await sync.cutOver({ quietMs: 0, accept: ['meaning'] });
-    await sync.close();
-    const guide = readFileSync('docs/guide/database-targets.md', 'utf8');
-    await to.run(/alter table orders alter id[^;]+/.exec(guide)[0].replace('orders', table));
-    expect(await to.rows(`select replace(id::text, '-', '') from ${table}`)).toEqual([[plain]]);
-  });
-
-  test('cause no warning in a column that has a converter', async () => {
-    const { sync } = await start([swapped], { Of: (text: string) => text });
-    const { warnings } = await sync.cutOver({ quietMs: 0, accept: ['meaning'] });
-    expect(warnings).toEqual([expect.stringContaining('column id')]);
-  });
+test.skipIf(lacks('mariadb', 'postgres'))('a key of another type takes no UUID', async () => {
+  const { from, sync: start, table, to } = open('mariadb', 'postgres');
+  await from.run(`create table ${table} (id binary(16) primary key)`);
+  await to.run(`create table ${table} (id bytea primary key)`);
+  await expect(start([table], { convert: { id: 'uuid' } })).rejects.toThrow('a key takes a UUID');
 });
 
 test.skipIf(lacks('mariadb', 'postgres'))('bytes of another length are no uuid', async () => {
@@ -109,7 +99,7 @@ test.skipIf(lacks('mariadb', 'postgres'))('bytes of another length are no uuid',
   await from.run(`create table ${table} (id varbinary(32) primary key);
     insert into ${table} values (x'00'), (x'${hex('00')}'), (x'${hex('00')}00')`);
   await to.run(`create table ${table} (id uuid primary key)`);
-  const sync = await start([table]);
+  const sync = await start([table], { convert: { id: 'uuid' } });
   expect(await sync.verify()).toMatchObject({ equal: false, rejected: 2 });
   await from.run(`delete from ${table} where length(id) <> 16`);
   expect(await sync.verify()).toMatchObject({ equal: true, rows: 1 });
@@ -122,7 +112,7 @@ test.skipIf(lacks('mariadb', 'postgres'))(
     await from.run(`create table ${table} (id int primary key, v binary(16) not null);
     insert into ${table} values (1, x'${hex('01')}'), (2, x'${hex('02')}')`);
     await to.run(`create table ${table} (id int primary key, v uuid not null unique, own text)`);
-    const sync = await start([table]);
+    const sync = await start([table], { convert: { v: 'uuid' } });
     await sync.caughtUp();
     await to.run(`update ${table} set own = 'kept'`);
     await from.run(`update ${table} set v = if(id = 1, x'${hex('02')}', x'${hex('01')}')`);

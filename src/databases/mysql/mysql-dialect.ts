@@ -5,11 +5,11 @@ import { sqlStateOf } from '../shared/database-error.ts';
 import type { SqlDatabase } from '../shared/sql-database.ts';
 import { hashText, list } from '../shared/sql-text.ts';
 import { inTransaction, withConnection } from '../shared/transaction.ts';
-import type { SinkDialect, WriteFault } from '../sink/dialect.ts';
+import { BYTES_AS_TEXT, type SinkDialect, type WriteFault } from '../sink/dialect.ts';
 import { baseTypeOf } from '../sink/schema.ts';
 import { runAsync } from '../sink/work.ts';
 import { errorNumberOf } from './from-mysql2.ts';
-import { quoteMysqlName } from './mysql-catalog.ts';
+import { isBinary, quoteMysqlName } from './mysql-catalog.ts';
 import { MYSQL_SYNTAX } from './mysql-design.ts';
 import { MysqlRows } from './mysql-rows.ts';
 import type { MysqlStoredColumn } from './mysql-schema.ts';
@@ -73,10 +73,10 @@ export function mysqlDialect(database: SqlDatabase): SinkDialect<MysqlStoredColu
     blame: blameMysql,
     foldName: (name) => name.toLowerCase(),
     proposeForget: (stream) => `delete from coxswain_cursor where id = '${hashText(stream)}'`,
-    findMisreading: ({ from, native: { text, type } }) =>
-      text !== undefined && baseTypeOf(from) === 'bytea'
-        ? { type, reads: 'bytes as hexadecimal digits' }
-        : undefined,
+    findMisreading: ({ from, text }) =>
+      text !== undefined && baseTypeOf(from) === 'bytea' ? BYTES_AS_TEXT : undefined,
+    hasZone: ({ type }) => (/^(timestamp|datetime)$/.test(type) ? type === 'timestamp' : undefined),
+    holdsBytes: ({ type }) => isBinary(type),
     proposeKey: ({ sql }, key) =>
       `alter table ${sql} add unique (${list(key, ({ name }) => quoteMysqlName(name))})`,
     proposeOptional: ({ sql }, { fullType, name, text }) => {

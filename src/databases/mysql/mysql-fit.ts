@@ -51,14 +51,15 @@ function chooseFit(column: MysqlTargetColumn): Fit {
   return column.text === undefined ? (text) => spellMysqlKey(column, text)[0] : fitText(column);
 }
 
-/** Like PostgreSQL, it takes any text but the hexadecimal form for its bytes in UTF-8. */
+/** Text becomes its bytes in UTF-8. A value of an unknown type may be in the hexadecimal form. */
 function fitBytes({ from, maxBytes, type }: MysqlTargetColumn): Fit {
   const respell = bitsAsBytes(from);
+  const isText = from.isTyped && /^(text|character|varchar|json|xml)/.test(baseTypeOf(from));
   return (given) => {
     const text = respell?.(given) ?? given;
     const isHex =
       text.startsWith('\\x') && text.length % 2 === 0 && !/[^\da-f]/i.test(text.slice(2));
-    const bytes = isHex ? text : `\\x${Buffer.from(text).toString('hex')}`;
+    const bytes = isHex && !isText ? text : `\\x${Buffer.from(text).toString('hex')}`;
     const size = bytes.length / 2 - 1;
     // MariaDB cuts bytes that are too long for a blob, even in strict mode.
     return size > maxBytes || (type === 'binary' && size < maxBytes) ? undefined : bytes;

@@ -23,7 +23,9 @@ import {
   nextStep,
   writeProgress,
 } from '../shared/copy-progress.ts';
+import type { DatabaseProbe } from '../shared/database-probe.ts';
 import { countPacked, type PackedBatch, unpackChanges } from '../shared/packed-rows.ts';
+import { RowProgress } from '../shared/row-progress.ts';
 import { findVictims } from './cascade-victims.ts';
 import { CopyPages, type CopyPagesParts, type RowsToWrite } from './copy-pages.ts';
 import { LockedTables } from './locked-tables.ts';
@@ -40,6 +42,7 @@ export interface SessionParts extends CopyPagesParts {
   readonly logger: Logger;
   readonly status: StatusKeeper;
   readonly stream: string;
+  readonly probes: { readonly source: DatabaseProbe | undefined };
   /** The phase with which the copy of a table begins. */
   readonly firstPhase: CopyPhase;
   /** How often to look for deleted rows, in ms, if the source does not report them. */
@@ -107,6 +110,8 @@ export class StreamSession {
   #progress: CopyProgress;
   #rejected: number;
   readonly #pages: CopyPages;
+  /** Undefined while no table is being copied. */
+  #copied: RowProgress | undefined;
   #releaseAt: number;
   #checkAt: number;
   readonly #retries = new RetrySchedule();
@@ -326,6 +331,8 @@ export class StreamSession {
     if (first === undefined) return false;
     const { clock, pace, source, status } = this.#parts;
     const until = clock.now() + (source.readsAhead === true ? COPY_MS : 0);
+    this.#copied ??= new RowProgress(this.#parts, this.#parts.probes.source);
+    const copied = this.#copied;
     let step: CopyStep = first;
     const read = () => this.#blame(step, this.#locked.attempt(this.#pages.read(step, signal)));
     let page = await read();
@@ -333,6 +340,7 @@ export class StreamSession {
       const progress = advance(this.#progress, step, page.next);
       const writing = this.#blame(step, this.#apply(page.rows, this.#cursor, progress, signal));
       pace.count(page.count);
+      if (step.phase === 'rows') copied.count(step.table, page.count);
       const next = nextStep(progress, order);
       // A sweep reads the target, which must have the last page then, and may begin other copies.
       const isRows = step.phase === 'rows' && next?.phase === 'rows';
@@ -345,7 +353,12 @@ export class StreamSession {
       [page] = await both(read(), writing);
     }
     if (page === undefined) this.#locked.postpone(step.table);
+    // The regular sweeps are no news.
+    const open = this.#progress.flatMap(({ phase, table }) => (phase === 'deletes' ? [] : table));
+    const work = step.phase === 'rows' ? 'copying' : 'looking for deleted rows in';
+    await copied.report(`${work} ${step.table}`, open, signal);
     if (!this.#isCopying()) {
+      this.#copied = undefined;
       // A row may have been refused only because its parent had not been copied.
       this.#retries.hasten();
       status.enter('running');

@@ -7,6 +7,7 @@ import { invalidOption, Wakeup, whenAborted } from '../../host/index.ts';
 import { invalidArgument, reasonOf, wasClosed } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import { type ReaderRegistry, removalOf, streamOf } from '../shared/reader-registry.ts';
+import { RowProgress } from '../shared/row-progress.ts';
 import { sourceErrorKind } from '../shared/source-errors.ts';
 import type { AllTables, TableMapping } from '../shared/table-options.ts';
 import {
@@ -441,6 +442,7 @@ export class TableSync implements AsyncDisposable {
       end: () => this.#closing.abort(wasClosed('the replication')),
       warn: (message) => logger.warn({ stream }, message),
       blindTables: () => [...new Set(this.status().blindSpots?.map(({ table }) => table))],
+      openProgress: () => new RowProgress(this.#parts, probes.source),
       rejected: () => this.rejected(),
       observe: async (observer, work) => {
         this.#observers.add(observer);

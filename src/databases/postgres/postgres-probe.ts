@@ -175,6 +175,18 @@ export class PostgresProbe implements DatabaseProbe {
     });
   }
 
+  estimateRows(name: string, signal: AbortSignal): Promise<number | undefined> {
+    return inTransaction(this.#database, BEGIN_READING, signal, async (connection) => {
+      const table = await findTable(connection, this.#database.label, name);
+      const text = `select sum(reltuples::bigint) from pg_class
+        where reltuples > 0 and relkind = 'r'
+        and (oid = $1::regclass or oid in (select relid from pg_partition_tree($1::regclass)))`;
+      return (
+        table && (Number((await connection.query(text, [table.sql])).rows[0]?.[0]) || undefined)
+      );
+    });
+  }
+
   countRows(query: string, signal: AbortSignal): Promise<number> {
     return inTransaction(this.#database, BEGIN_SCANNING, signal, async (connection) =>
       Number((await connection.query(`select count(*) from (${query}) t`)).rows[0]?.[0]),

@@ -3,6 +3,8 @@ import type { Batch, Change, ColumnValue, Row, TableShape } from '../../contract
 import { invalidOption } from '../../host/index.ts';
 import { isPlainObject, type Rule } from '../../lib/check-arguments.ts';
 import { reasonOf } from '../../lib/error-helpers.ts';
+import { type ConverterName, NAMED_CONVERTERS } from './named-converters.ts';
+import { isZone, zoneConverter } from './zone-converter.ts';
 
 /** The column that a value comes from. */
 export interface ConvertedColumn {
@@ -10,7 +12,7 @@ export interface ConvertedColumn {
   readonly table: string;
   /** The column's name in the source. */
   readonly name: string;
-  /** The column's type, as PostgreSQL names it. */
+  /** The column's type, as PostgreSQL names it. For a blob in any column of SQLite, `bytea`. */
   readonly type: string;
 }
 
@@ -21,66 +23,75 @@ export interface ConvertedColumn {
 export type ConvertValue = (value: string, column: ConvertedColumn) => ColumnValue;
 
 /**
- * `unixMs` and `unixSeconds` turn a number since 1970 into a time in UTC, and keep other values.
+ * A name, a function, or a time zone. `{ zone: 'Europe/Berlin' }` turns an instant into its local
+ * time there, and a local time into its instant. A key takes only `uuid`, `swappedUuid` and `asIs`.
  */
-export type Converter = 'unixMs' | 'unixSeconds' | ConvertValue;
+export type Converter = ConverterName | { readonly zone: string } | ConvertValue;
 
 /** A converter for each of some columns, or one function for all columns outside the key. */
 export type Converters = ConvertValue | Readonly<Record<string, Converter>>;
 
-const NAMED: Readonly<Record<string, ConvertValue>> = {
-  unixMs: (value) => timeOf(value, 1),
-  unixSeconds: (value) => timeOf(value, 1000),
-};
+/** A row from SQLite names the columns that hold bytes although their type is not for bytes. */
+export type MixedChange = Change & { readonly blobs?: readonly string[] };
+
+const NAMES = Object.keys(NAMED_CONVERTERS);
+/** The source must find a key again, so an SQL sink applies these itself, in both directions. */
+const FOR_KEYS: readonly unknown[] = ['uuid', 'swappedUuid', 'asIs'];
 
 export const CONVERTERS: Rule = {
-  accepted: "a function, or an object with a function, 'unixMs' or 'unixSeconds' for each column",
+  accepted:
+    'a function, or an object with a converter for each column: a function, ' +
+    `a time zone as in { zone: 'Europe/Berlin' }, or one of ${NAMES.join(', ')}`,
   accepts: (value) =>
     typeof value === 'function' ||
-    (isPlainObject(value) &&
-      Object.values(value).every(
-        (each) =>
-          typeof each === 'function' || (typeof each === 'string' && Object.hasOwn(NAMED, each)),
-      )),
+    (isPlainObject(value) && Object.values(value).every(isConverter)),
 };
 
-function timeOf(value: string, unitMs: number): string {
-  if (!/^-?\d+(\.\d+)?$/.test(value)) return value;
-  const time = new Date(Math.round(Number(value) * unitMs));
-  const year = time.getUTCFullYear();
-  if (!(year >= 1 && year <= 9999))
-    throw new Error(`${value} is not a time in the years 1 to 9999`);
-  return time.toISOString().slice(0, -1).replace('T', ' ');
+function isConverter(value: unknown): boolean {
+  if (isPlainObject(value)) return Object.keys(value).length === 1 && isZone(value['zone']);
+  return typeof value === 'function' || NAMES.some((name) => name === value);
 }
 
 /** MariaDB and MySQL write 0000-00-00 for a date that is not known. PostgreSQL has no such date. */
-function nullForZeroDate(value: string): ColumnValue {
-  return value.startsWith('0000-00-00') ? null : value;
+function nullForZeroDate(tell: (column: ConvertedColumn) => void): ConvertValue {
+  return (value, column) => {
+    if (!value.startsWith('0000-00-00')) return value;
+    tell(column);
+    return null;
+  };
+}
+
+/** A table's own converters come before those for all tables. */
+export interface TableConverters {
+  readonly convert?: Converters | undefined;
+  readonly sharedConvert?: Converters | undefined;
 }
 
 export interface ConversionRules {
-  /** For all tables. */
-  readonly convert: Converters | undefined;
-  /** A table's own converters come first. */
-  readonly tables: readonly { readonly name: string; readonly convert?: Converters | undefined }[];
-  readonly hasZeroDates: boolean;
+  readonly tables: readonly (TableConverters & { readonly name: string })[];
+  /** Whether the sink takes converters for keys. */
+  readonly convertsKeys: boolean;
+  /** Is told of each zero date that becomes null. Undefined if zero dates stay. */
+  readonly onZeroDate: ((column: ConvertedColumn) => void) | undefined;
 }
 
 type ColumnConverter = readonly [ConvertedColumn, ConvertValue];
 
 /** Throws ERR_INVALID_OPTION for a converter that would never be called. */
-export function checkConverters(options: ConversionRules, shapes: readonly TableShape[]): void {
+export function checkConverters(rules: ConversionRules, shapes: readonly TableShape[]): void {
   const check = (converters: Converters | undefined, among: readonly TableShape[]) => {
-    const names = among.flatMap((shape) => convertibleColumns(shape).map(({ name }) => name));
-    const keys = typeof converters === 'object' ? Object.keys(converters) : [];
-    const unknown = keys.find((name) => !names.includes(name));
-    if (unknown === undefined) return;
-    const tables = among.map(({ name }) => name).join(', ');
-    const accepted = `a replicated column of ${tables} that is not part of the key`;
-    throw invalidOption('syncTables: convert', unknown, accepted);
+    for (const [name, converter] of Object.entries(converters ?? {})) {
+      const takesKeys = rules.convertsKeys && FOR_KEYS.includes(converter);
+      const isUsed = ({ columns, key }: TableShape) =>
+        columns.some((column) => column.name === name) && (takesKeys || !key.includes(name));
+      if (among.some(isUsed)) continue;
+      const column = `a replicated column of ${among.map((shape) => shape.name).join(', ')}`;
+      const accepted = takesKeys ? column : `${column} that is not part of the key`;
+      throw invalidOption('syncTables: convert', name, accepted);
+    }
   };
-  check(options.convert, shapes);
-  for (const { convert, name } of options.tables) {
+  check(rules.tables[0]?.sharedConvert, shapes);
+  for (const { convert, name } of rules.tables) {
     check(
       convert,
       shapes.filter((shape) => shape.name === name),
@@ -88,20 +99,43 @@ export function checkConverters(options: ConversionRules, shapes: readonly Table
   }
 }
 
-/** A converted key could not be looked up in the source again. */
-function convertibleColumns({ columns, key }: TableShape): TableShape['columns'] {
-  return columns.filter(({ name }) => !key.includes(name));
+export interface ChosenConverter {
+  readonly converter: Converter;
+  /** True for a function for all columns, which may leave this one as it is. */
+  readonly isForAll: boolean;
 }
 
-function pick(converters: Converters | undefined, column: string): ConvertValue | undefined {
-  if (typeof converters !== 'object') return converters;
-  const found = Object.hasOwn(converters, column) ? converters[column] : undefined;
-  return typeof found === 'string' ? NAMED[found] : found;
+export function chooseConverter(
+  { convert, sharedConvert }: TableConverters,
+  column: string,
+  isKey: boolean,
+): ChosenConverter | undefined {
+  const choices = [convert, sharedConvert].flatMap((converters): readonly ChosenConverter[] => {
+    if (typeof converters === 'function') return [{ converter: converters, isForAll: true }];
+    const converter = converters && Object.hasOwn(converters, column) && converters[column];
+    return converter ? [{ converter, isForAll: false }] : [];
+  });
+  return choices.find(({ converter }) => !isKey || FOR_KEYS.includes(converter));
 }
 
-/** A function for all columns does not count: it may leave this one as it is. */
-export function hasConverter(converters: Converters | undefined, column: string): boolean {
-  return typeof converters === 'object' && pick(converters, column) !== undefined;
+/**
+ * The converters whose change makes a table be copied again. Functions cannot be compared, and the
+ * cursors of 0.8.0 do not record `unixMs` and `unixSeconds`.
+ */
+export function comparableConverters({
+  convert,
+  sharedConvert,
+}: TableConverters): readonly string[] {
+  return Object.entries({ ...sharedConvert, ...convert })
+    .filter(([, each]) => typeof each !== 'function' && !/^(unix|asIs)/.test(String(each)))
+    .map((entry) => JSON.stringify(entry))
+    .sort();
+}
+
+function functionOf(converter: Converter | undefined): ConvertValue | undefined {
+  if (typeof converter === 'object') return zoneConverter(converter.zone);
+  if (typeof converter !== 'string') return converter;
+  return converter === 'asIs' ? undefined : NAMED_CONVERTERS[converter];
 }
 
 export type ConvertedRows = Required<Pick<Batch, 'changes'>> & {
@@ -111,13 +145,17 @@ export type ConvertedRows = Required<Pick<Batch, 'changes'>> & {
 export class RowConverter {
   readonly #tables = new Map<string, readonly ColumnConverter[]>();
 
-  constructor({ convert, hasZeroDates, tables }: ConversionRules, shapes: readonly TableShape[]) {
+  constructor({ onZeroDate, tables }: ConversionRules, shapes: readonly TableShape[]) {
+    const forDates = onZeroDate && nullForZeroDate(onZeroDate);
     for (const shape of shapes) {
-      const own = tables.find(({ name }) => name === shape.name)?.convert;
-      const converters = convertibleColumns(shape).flatMap(({ name, type }): ColumnConverter[] => {
-        const isDate = hasZeroDates && /^(date|timestamp)/.test(type);
-        const found = pick(own, name) ?? pick(convert, name);
-        const converter = withFallback(found, isDate ? nullForZeroDate : undefined);
+      const table = tables.find(({ name }) => name === shape.name) ?? {};
+      const columns = shape.columns.filter(({ name }) => !shape.key.includes(name));
+      const converters = columns.flatMap(({ name, type }): ColumnConverter[] => {
+        const found = functionOf(chooseConverter(table, name, false)?.converter);
+        const converter = withFallback(
+          found,
+          /^(date|timestamp)/.test(type) ? forDates : undefined,
+        );
         return converter === undefined ? [] : [[{ table: shape.name, name, type }, converter]];
       });
       if (converters.length > 0) this.#tables.set(shape.name, converters);
@@ -129,9 +167,9 @@ export class RowConverter {
     return this.#tables.has(table);
   }
 
-  convert(changes: readonly Change[]): ConvertedRows {
+  convert(changes: readonly MixedChange[]): ConvertedRows {
     if (this.#tables.size === 0) return { changes, refused: [] };
-    const converted: Change[] = [];
+    const converted: MixedChange[] = [];
     const refused: ConvertedRows['refused'][number][] = [];
     for (const change of changes) {
       const converters = this.#tables.get(change.table);
@@ -139,13 +177,19 @@ export class RowConverter {
         converted.push(change);
         continue;
       }
-      const result = convertRow(change.row, converters);
+      const result = convertRow(change.row, change.blobs, converters);
       const { key, table } = change;
-      if (typeof result !== 'string') converted.push({ ...change, row: result });
+      if (typeof result !== 'string') converted.push(withRow(change, result));
       else refused.push({ table, key, code: 'ERR_CONVERT', message: result });
     }
     return { changes: converted, refused };
   }
+}
+
+/** A blob that a converter has changed no longer counts as bytes. */
+function withRow(change: MixedChange & { readonly type: 'put' }, row: Row): MixedChange {
+  const blobs = change.blobs?.filter((name) => row[name] === change.row[name]);
+  return { ...change, row, ...(blobs && { blobs }) };
 }
 
 function withFallback(
@@ -160,13 +204,18 @@ function withFallback(
 }
 
 /** Returns the reason if a value cannot be converted. */
-function convertRow(row: Row, converters: readonly ColumnConverter[]): Row | string {
+function convertRow(
+  row: Row,
+  blobs: readonly string[] | undefined,
+  converters: readonly ColumnConverter[],
+): Row | string {
   let result = row;
   for (const [column, converter] of converters) {
     const value = row[column.name] ?? null;
     if (value === null) continue;
     try {
-      const text = textOf(converter(value, column));
+      const isBlob = blobs?.includes(column.name) === true;
+      const text = textOf(converter(value, isBlob ? { ...column, type: 'bytea' } : column));
       if (text !== value) result = { ...result, [column.name]: text };
     } catch (error) {
       return `convert failed for ${column.table}.${column.name}: ${reasonOf(error ?? 'null')}`;

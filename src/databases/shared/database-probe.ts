@@ -91,6 +91,8 @@ export interface DatabaseProbe {
     tables: readonly ProbedTable[],
     signal: AbortSignal,
   ): Promise<readonly ForeignKeyCheck[]>;
+  /** A cheap guess at the number of rows; undefined if the database has none. */
+  estimateRows(table: string, signal: AbortSignal): Promise<number | undefined>;
   countRows(query: string, signal: AbortSignal): Promise<number>;
   /** Whether a transaction that has written to the table is still open, as far as can be seen. */
   hasOpenWrites(table: ProbedTable, signal: AbortSignal): Promise<boolean>;

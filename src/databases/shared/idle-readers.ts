@@ -39,7 +39,9 @@ export class IdleReaders {
     for (const reader of idle) {
       const { id, idleMs, stream } = reader;
       if (this.#reported.has(id)) continue;
-      const fact = `${streamOf(reader)} is not running, so its change records pile up`;
+      // Streams into different targets may have the same name.
+      const other = `another reader, ${streamOf(reader)} with the id ${id},`;
+      const fact = `${other} is not running, so its change records pile up`;
       const remedy = `if it was replaced or given up, call its uninstall(), or ${removalOf(id)}`;
       this.#logger.warn({ stream, idleMs }, `${this.#label}: ${fact} for up to a week; ${remedy}`);
     }

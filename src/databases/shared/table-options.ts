@@ -64,6 +64,8 @@ export interface TableMapping {
   readonly columns: ReadonlyMap<string, string> | undefined;
   readonly where?: RowFilter | undefined;
   readonly convert?: Converters | undefined;
+  /** The option `convert` of the stream. */
+  readonly sharedConvert?: Converters | undefined;
   /** The option `constants` of the stream, sorted by the names of the columns. */
   readonly constants?: readonly ConstantColumn[] | undefined;
   readonly deletedColumn: string | undefined;
@@ -133,12 +135,16 @@ export function constantsSuffix(mapping: TableMapping | undefined): string {
   return pairs === undefined ? '' : ` with ${pairs.join(', ')}`;
 }
 
-export function readTableOptions(tables: unknown, given?: object): readonly TableMapping[] {
+export function readTableOptions(
+  tables: unknown,
+  given?: object,
+  sharedConvert?: Converters,
+): readonly TableMapping[] {
   if (!Array.isArray(tables) || tables.length === 0) {
     throw invalidOption('syncTables: tables', tables, 'a list with at least one table');
   }
   const constants = given && constantColumns(given);
-  const mappings = tables.map((table) => ({ ...mappingOf(table), constants }));
+  const mappings = tables.map((table) => ({ ...mappingOf(table), constants, sharedConvert }));
   const names = mappings.map(({ name }) => name);
   const twice = names.find((name, at) => names.indexOf(name) !== at);
   if (twice === undefined) return mappings;

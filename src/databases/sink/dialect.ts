@@ -187,13 +187,18 @@ export interface SinkSession<Column extends StoredColumn> {
 export type Access = 'read' | 'inspect' | WriteMode;
 
 export interface Misreading {
-  /** The type of the column in the target. */
-  readonly type: string;
-  /** It follows "which reads", as in "a number as seconds". */
+  /** It follows "would read", as in "a number as seconds". */
   readonly reads: string;
-  /** Set if the values themselves show the misreading. `where` is the SQL that finds them. */
-  readonly values?: { readonly where: string; readonly advice: string };
+  /** The converters that name the usual meanings. */
+  readonly answers: string;
+  /** Whether the dialect applies `uuid` and `swappedUuid` to a key. */
+  readonly takesUuidKeys?: true;
 }
+
+export const BYTES_AS_TEXT: Misreading = {
+  reads: 'bytes as hexadecimal digits',
+  answers: "'utf8Text', 'uuid', 'swappedUuid'",
+};
 
 export interface SinkDialect<Column extends StoredColumn> {
   /** How messages name the database. */
@@ -229,6 +234,10 @@ export interface SinkDialect<Column extends StoredColumn> {
   proposeOptional(table: StoredTable<Column>, column: Column, source: SourceTable): string;
   /** Says how a column reads the values of the source, if that may change their meaning. */
   findMisreading?(column: TargetColumn<Column>): Misreading | undefined;
+  /** Whether a column for dates with times holds instants. Undefined for any other column. */
+  hasZone?(column: TargetColumn<Column>): boolean | undefined;
+  /** Is left out by a dialect whose columns can all hold bytes. */
+  holdsBytes?(column: TargetColumn<Column>): boolean;
   /** Whether a value may arrive changed, or not at all, although no trigger runs. */
   needsReadBack?(column: TargetColumn<Column>): boolean;
   /** Whether rows of this table may be written without `findUnfit`. */

@@ -120,8 +120,8 @@ function* match<Column extends StoredColumn>(
     if (otherCase !== undefined) throw schemaError(dialect.label, from, otherCase);
     const statements = yield* wait(catalog.proposeColumns(stored, missing));
     const problem = missing.length === 1 ? 'lacks a column' : 'lacks columns';
-    const doubt = 'has had a rename or a drop that the source still needs, or else';
-    throw schemaError(dialect.label, from, `${doubt} ${problem}: ${statements.join('; ')}`);
+    const doubt = 'unless a rename or a drop has yet to run in the source, run this';
+    throw schemaError(dialect.label, from, `${problem}; ${doubt}: ${statements.join('; ')}`);
   }
   const key = pairKey(from, paired);
   if (!hasIndexOn(stored, key)) {

@@ -3,6 +3,7 @@
 import type { SourceDescription } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
+import { chooseConverter } from '../shared/converters.ts';
 import type { ConstantColumn, TableMapping } from '../shared/table-options.ts';
 import type { SinkDialect } from './dialect.ts';
 import type {
@@ -25,17 +26,20 @@ export function sourceTables(
     const mapping = mappings.find(({ name }) => name === shape.name);
     if (mapping === undefined) return [];
     const native = catalog?.tables.get(shape.name);
-    const isConverted = mapping.convert !== undefined;
-    const columns = shape.columns.map(
-      (column): SourceColumn => ({
+    const columns = shape.columns.map((column): SourceColumn => {
+      const isKey = shape.key.includes(column.name);
+      const chosen = chooseConverter(mapping, column.name, isKey);
+      const isConverted = !isKey && chosen !== undefined && chosen.converter !== 'asIs';
+      return {
         ...column,
         target: mapping.columns?.get(column.name) ?? column.name,
-        isKey: shape.key.includes(column.name),
+        isKey,
         dialect,
         native: native?.columns.get(column.name),
         isTyped: !isConverted && (dialect === 'postgres' || dialect === 'mysql'),
-      }),
-    );
+        converter: chosen?.isForAll ? undefined : chosen?.converter,
+      };
+    });
     const key = shape.key.flatMap((name) => columns.filter((column) => column.name === name));
     const added = mapping.constants?.map(addedColumn) ?? [];
     return [{ shape, mapping, columns: [...added, ...columns], key: [...added, ...key], native }];

@@ -72,6 +72,8 @@ const KINDS = [
 ] as const;
 
 function kindOf({ from }: TargetColumn): (typeof KINDS)[number][0] | undefined {
+  if (from.converter === 'uuid' || from.converter === 'swappedUuid') return 'uuid';
+  if (from.converter === 'utf8Text') return 'text';
   return KINDS.find(([, pattern]) => pattern.test(baseTypeOf(from)))?.[0];
 }
 

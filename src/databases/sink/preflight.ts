@@ -1,6 +1,5 @@
 // Preflight checks: each returns its reasons to refuse a stream. The checks of triggers are in
-// `write-mode.ts`.
-import { type Converters, hasConverter } from '../shared/converters.ts';
+// `write-mode.ts`, and those of types in `meanings.ts`.
 import type { SinkDialect } from './dialect.ts';
 import type { Introspection } from './introspect.ts';
 import { findRivals, type Registry, TWO_WAY_PREFIX } from './registry.ts';
@@ -86,40 +85,4 @@ export async function checkConstraints(
     }
   }
   return objections;
-}
-
-export interface MeaningWarning {
-  readonly text: string;
-  /** The warning applies only if this query finds rows in the target. */
-  readonly query?: string;
-}
-
-/**
- * Only the application knows what its values mean, and `verify` cannot tell: the target reads them
- * in the same way when it compares them. `shared` is for all tables.
- */
-export function checkMeanings<Column extends StoredColumn>(
-  { findMisreading, label }: SinkDialect<Column>,
-  { tables }: Introspection<Column>,
-  shared: Converters | undefined,
-): readonly MeaningWarning[] {
-  return tables.flatMap(({ columns, from: { mapping }, sql }) =>
-    columns.flatMap((column) => {
-      const { isKey, name, native, type } = column.from;
-      const isConverted = [mapping.convert, shared].some((each) => hasConverter(each, name));
-      const found = isConverted && !isKey ? undefined : findMisreading?.(column);
-      if (found === undefined) return [];
-      const fact = `column ${column.name} of ${sql} has the type ${found.type}`;
-      if (found.values !== undefined) {
-        const query = `select * from ${sql} where ${found.values.where}`;
-        const advice = `${found.values.advice}. To find such values, run ${query}`;
-        return [{ text: `${label}: ${fact}, which reads ${found.reads}. ${advice}`, query }];
-      }
-      const problem = `which reads ${found.reads}, but the source has ${native?.type || type}`;
-      const risk = 'verify cannot tell whether the meaning has changed';
-      const remedy = `change the type${isKey ? '' : ', or give the column a converter'}`;
-      const then = 'Then start the stream again, and call copy()';
-      return [{ text: `${label}: ${fact}, ${problem}; ${risk}, so ${remedy}. ${then}` }];
-    }),
-  );
 }

@@ -1,5 +1,6 @@
 // A sink's model of the tables on both sides, in terms that all dialects share.
 import type { ColumnShape, Row, TableShape } from '../../contracts/index.ts';
+import type { Converter } from '../shared/converters.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import type { DialectName, TableDesign } from './table-design.ts';
 
@@ -82,6 +83,8 @@ export interface SourceCatalog {
   readonly identity: string;
   /** By the name that the host gave to each table. */
   readonly tables: ReadonlyMap<string, NativeTable>;
+  /** The default time zone of the source's sessions. Undefined for UTC. */
+  readonly zone?: string | undefined;
   /** The streams that write into the source. */
   readonly cursors: CursorRows;
 }
@@ -103,6 +106,8 @@ export interface SourceColumn extends ColumnShape {
   readonly native: NativeColumn | undefined;
   /** Whether every value is known to have the declared type. */
   readonly isTyped: boolean;
+  /** The converter that the host has given to this very column, which names its meaning. */
+  readonly converter?: Converter | undefined;
   /** The value of a column that the option `constants` adds. */
   readonly constant?: string;
 }
@@ -145,7 +150,7 @@ export interface StoredTable<Column extends StoredColumn> extends TableRules {
   readonly primaryKey?: readonly string[] | undefined;
   /** The columns that each unique index or exclusion constraint depends on. */
   readonly uniques: readonly (readonly string[])[];
-  /** Why a new stream must not write to it, with the remedy. It follows the table's name. */
+  /** Why a stream must not write to it, with the remedy. It follows the table's name. */
   readonly objection?: string | undefined;
 }
 

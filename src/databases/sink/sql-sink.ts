@@ -17,7 +17,6 @@ import type {
   StreamPosition,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
-import type { Converters } from '../shared/converters.ts';
 import type { PackedBatch } from '../shared/packed-rows.ts';
 import { keyRow, rejectedRows } from '../shared/rejected-rows.ts';
 import { planSteps, withConstants } from '../shared/steps.ts';
@@ -35,15 +34,9 @@ import {
   targetName,
 } from './introspect.ts';
 import { refuseSameNames, sourceTables } from './match-table.ts';
+import { checkMeanings, refuseMixedValues } from './meanings.ts';
 import { type OwnershipFacts, refuseCutOver, refuseForeignRows } from './ownership.ts';
-import {
-  checkConstraints,
-  checkMeanings,
-  checkRivals,
-  checkSharedKeys,
-  checkTables,
-  type MeaningWarning,
-} from './preflight.ts';
+import { checkConstraints, checkRivals, checkSharedKeys, checkTables } from './preflight.ts';
 import { planRefills } from './refill.ts';
 import {
   entryName,
@@ -64,8 +57,6 @@ import { chooseMode, type ModeFacts, objectToMode } from './write-mode.ts';
 
 export interface SqlSinkOptions {
   readonly tables: readonly TableMapping[];
-  /** The converters for all tables. */
-  readonly convert?: Converters | undefined;
   /** Undefined if the source is no SQL database. */
   readonly source?: SourceInspector | undefined;
   /** Whether the tables for cursors and rejected rows are created if they are missing. */
@@ -94,7 +85,6 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   readonly supports: { readonly refusedRows: boolean } = { refusedRows: true };
   readonly #dialect: SinkDialect<Column>;
   readonly #options: SqlSinkOptions;
-  readonly #warned = new Set<string>();
   readonly #created: CreatedTables<Column>;
   /** The ids of the tables that `finishTables` has yet to look at. */
   #unfinished: readonly string[] = [];
@@ -140,12 +130,8 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       ...this.#brokenConstraints,
       ...rivals,
       ...checkTables(dialect, this.#schema),
+      ...checkMeanings(dialect, this.#schema),
     ];
-  }
-
-  /** A warning for each column that may give the values of the source another meaning. */
-  get misreadings(): readonly MeaningWarning[] {
-    return this.#schema ? checkMeanings(this.#dialect, this.#schema, this.#options.convert) : [];
   }
 
   /** A replica runs no cascades. */
@@ -175,10 +161,6 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     this.#schema = schema;
     this.#registry = registry;
     this.#writer?.use(schema);
-    for (const { query, text } of this.misreadings) {
-      if (query === undefined && !this.#warned.has(text)) this.#options.logger.warn({}, text);
-      this.#warned.add(text);
-    }
     return schema.tables.map(({ name }) => name);
   }
 
@@ -420,7 +402,9 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   async apply(batch: Batch & PackedBatch, signal: AbortSignal): Promise<number> {
     const writer = this.#writer;
     if (writer === undefined) throw misuse('apply', 'open');
-    const rejected = await writer.apply(batch, signal);
+    const sorted = refuseMixedValues(this.#dialect, writer.schema, batch.changes);
+    const refused = [...(batch.refused ?? []), ...sorted.refused];
+    const rejected = await writer.apply({ ...batch, changes: sorted.changes, refused }, signal);
     this.#schema = writer.schema;
     return rejected;
   }
@@ -490,9 +474,11 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   }
 
   findDifferent(changes: readonly Change[], signal: AbortSignal): Promise<readonly RowKey[]> {
-    const steps = planSteps(this.#schema?.tables ?? [], changes);
+    const schema = this.#schema;
+    const sorted = schema && refuseMixedValues(this.#dialect, schema, changes);
+    const steps = planSteps(schema?.tables ?? [], sorted?.changes ?? []);
     return this.#dialect.transact('read', signal, function* ({ rows }) {
-      const keys: RowKey[] = [];
+      const keys: RowKey[] = sorted?.refused.map(({ key, table }) => ({ table, key })) ?? [];
       for (const step of steps.filter(({ type }) => type !== 'truncate')) {
         const { table } = step;
         for (const row of yield* wait(rows.findDifferent(step))) {

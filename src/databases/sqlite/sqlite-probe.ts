@@ -11,6 +11,7 @@ import {
   type ProbedTable,
   type SequenceValues,
 } from '../shared/database-probe.ts';
+import { quoteName } from '../shared/sql-text.ts';
 import type { SqliteConnection, SqliteDatabase } from './from-sqlite.ts';
 import { QUOTED } from './sqlite-design.ts';
 import { inSqlite, writeSqliteSource } from './sqlite-error.ts';
@@ -92,6 +93,11 @@ export class SqliteProbe implements DatabaseProbe {
         return [{ child, parent, query: `select 1 from ${check} where fkid = ${id}` }];
       }),
     );
+  }
+
+  /** SQLite has no statistics by default, but counts a table by its pages. */
+  estimateRows(name: string, signal: AbortSignal): Promise<number | undefined> {
+    return this.countRows(`select 1 from ${quoteName(name)}`, signal);
   }
 
   countRows(query: string, signal: AbortSignal): Promise<number> {

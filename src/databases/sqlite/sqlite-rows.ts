@@ -2,6 +2,7 @@
 import type { Change, ColumnValue, PageQuery, Row, TableShape } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { reasonOf } from '../../lib/error-helpers.ts';
+import type { MixedChange } from '../shared/converters.ts';
 import { deleteOf, numberIn, textSpellings } from '../shared/key-spellings.ts';
 import { filterColumns, filterCondition } from '../shared/row-filter.ts';
 import { hashText, list, quoteName } from '../shared/sql-text.ts';
@@ -287,10 +288,19 @@ function readByValues(
   return [{ type: 'delete', table: shape.name, key: gone }, ...puts];
 }
 
-function rowOf({ fields, key, shape }: SqliteSourceTable, values: readonly SqliteValue[]): Change {
+function rowOf(
+  { fields, key, shape }: SqliteSourceTable,
+  values: readonly SqliteValue[],
+): MixedChange {
+  const blobs: string[] = [];
   const row: Row = Object.fromEntries(
-    fields.map((field, at) => [field.source, textOf(field, readExact(values[at]))]),
+    fields.map((field, at) => {
+      const value = readExact(values[at]);
+      const isBlob = typeof value === 'object' && value !== null;
+      if (isBlob && !field.isBytes && !field.isExact) blobs.push(field.source);
+      return [field.source, textOf(field, value)];
+    }),
   );
   const own: Row = Object.fromEntries(key.map(({ source }) => [source, row[source] ?? null]));
-  return { type: 'put', table: shape.name, key: own, row };
+  return { type: 'put', table: shape.name, key: own, row, ...(blobs.length > 0 && { blobs }) };
 }

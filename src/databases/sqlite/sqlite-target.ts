@@ -134,11 +134,13 @@ export function keyIndexOf({ key }: SqliteTargetTable): SqliteIndex['columns'] {
 
 const TYPES: readonly (readonly [RegExp, string])[] = [
   [/^(smallint|int|integer|bigint|bool|boolean)$/i, 'integer'],
+  [/^(numeric|decimal)\(\d+(, ?0)?\)$/i, 'integer'],
+  [/^(numeric|decimal)(\(.*\))?$/i, 'numeric'],
   [/^(real|float\d?|double precision)$/i, 'real'],
   [/^bytea$/i, 'blob'],
 ];
 
-/** The type that keeps every value. */
+/** A number with more digits than SQLite keeps is rejected. As text, it would sort wrongly. */
 function typeOf(column: SourceColumn): string {
   // Outside a strict table, only a column without a type keeps any value as it is.
   if (column.dialect === 'sqlite') return column.type.replace(/^any\b/i, '');

@@ -47,7 +47,6 @@ export async function inspectTarget(
   shapes: readonly TableShape[],
 ): Promise<readonly CutOverFinding[]> {
   return [
-    ...(await checkMisreadings(access)),
     ...(await attempt('created-tables', checkCreatedTables, access, shapes)),
     ...(await attempt('large-objects', checkLargeObjects, access, shapes)),
     ...(await attempt('views', checkViews, access, shapes)),
@@ -111,19 +110,6 @@ async function advanceTable(
   const moved = [...(await target.advanceSequences(to, used, signal))];
   const sequences = moved.map(([column, last]) => ({ table: shape.name, column, last: `${last}` }));
   return { sequences, findings };
-}
-
-async function checkMisreadings({
-  probes: { target },
-  signal,
-  sink,
-}: StreamAccess): Promise<readonly CutOverFinding[]> {
-  const warnings: CutOverFinding[] = [];
-  for (const { query, text } of sink instanceof SqlSink ? sink.misreadings : []) {
-    const count = query && target?.countRows(`${query} limit 1`, signal).catch(reasonOfRefusal);
-    if ((await count) !== 0) warnings.push({ name: 'meaning', message: text });
-  }
-  return warnings;
 }
 
 async function checkCreatedTables({

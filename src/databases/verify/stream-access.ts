@@ -8,6 +8,7 @@ import type {
 } from '../../contracts/index.ts';
 import type { ChangeObserver, StreamSession } from '../pipeline/stream-session.ts';
 import type { DatabaseProbe, ProbedTable } from '../shared/database-probe.ts';
+import type { RowProgress } from '../shared/row-progress.ts';
 import type { AllTables, TableMapping } from '../shared/table-options.ts';
 
 export type FindDifferent = NonNullable<ChangeSink['findDifferent']>;
@@ -37,6 +38,8 @@ export interface StreamAccess {
   warn(message: string): void;
   /** The tables in which the source misses some or all changes. */
   blindTables(): readonly string[];
+  /** Returns the log for a comparison that begins now. */
+  openProgress(): RowProgress;
   rejected(): Promise<readonly RejectedRow[]>;
   /** Shows `observer` all changes that the stream reads while `work` runs. */
   observe<T>(observer: ChangeObserver, work: () => Promise<T>): Promise<T>;

@@ -98,8 +98,14 @@ export class TableVerification {
       isChosen(name),
     );
     const isOver = () => repair !== true && this.#differences > this.#maxRows;
+    const progress = access.openProgress();
+    let logged = 0;
     for (const [at, shape] of shapes.entries()) {
-      const report = (tablesDone: number) => {
+      const report = async (tablesDone: number) => {
+        progress.count(shape.name, this.#rows - logged);
+        logged = this.#rows;
+        const open = shapes.slice(tablesDone).map(({ name }) => name);
+        await progress.report(`verifying ${shape.name}`, open, access.signal);
         const counts = { rows: this.#rows, differences: this.#differences };
         return onProgress?.({ table: shape.name, tablesDone, tables: shapes.length, ...counts });
       };

@@ -6,7 +6,7 @@ import { checkCreatedKeys } from './created-keys.ts';
 import { fieldOf, messageOf } from './database.ts';
 import { Dice } from './dice.ts';
 import type { Judge, Rows } from './judge.ts';
-import { type Column, columnsOf, dialectOf, freeColumns, type Step, type Table } from './plan.ts';
+import { type Column, columnsOf, freeColumns, type Step, type Table } from './plan.ts';
 import { runRemedy } from './refusals.ts';
 import { assignments, matching, quote } from './sql.ts';
 import type { Stream } from './stream.ts';
@@ -132,21 +132,17 @@ export class Inspection {
       if (numbered === undefined) continue;
       const warning = outcome.find((each) => each.includes(` of ${table.name} is numbered`));
       if (warning === undefined) await this.#insertWithoutId(table);
-      else if (!this.#losesNumbering(numbered)) throw new Broken('wrong verdict', warning);
+      else throw new Broken('wrong verdict', warning);
     }
-  }
-
-  /** An unsigned `bigint` becomes text in SQLite. */
-  #losesNumbering({ type }: Column): boolean {
-    const { from, target, to } = this.#world.plan;
-    const isUnsigned = type === 'big serial' && dialectOf(from) === 'mysql';
-    return isUnsigned && to === 'sqlite' && target !== 'same schema';
   }
 
   async #insertWithoutId(table: Table): Promise<void> {
     const world = this.#world;
     try {
-      await world.run('target', ['begin', `insert into ${table.name} (entry) values (0)`]);
+      const row = world.has('timestamps')
+        ? "(entry, updated_at) values (0, '2020-01-01')"
+        : '(entry) values (0)';
+      await world.run('target', ['begin', `insert into ${table.name} ${row}`]);
     } catch (error) {
       throw new Broken('application fails', `after cutOver: ${messageOf(error)}`);
     } finally {

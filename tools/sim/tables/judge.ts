@@ -101,6 +101,9 @@ export class Judge {
     if (column.type === 'checked') return plan.target !== 'same schema' || Number(value) < 1000;
     if (value.length > MAX_CERTAIN_LENGTH) return from !== 'mysql' && to !== 'mysql';
     const { extremes, family } = typeOf(column);
+    // SQLite keeps integers of 64 bits, and the digits of a double.
+    const isCreated = to === 'sqlite' && from !== 'sqlite' && plan.target !== 'same schema';
+    if (isCreated && family === 'number' && !fitsSqlite(value)) return false;
     const isExtreme = extremes?.[from]?.some(
       (each) => canonical(family, each) === row.canonical[at],
     );
@@ -132,6 +135,11 @@ export class Judge {
     }
     return sources.reduce((sum, rows) => sum + rows.size, 0);
   }
+}
+
+function fitsSqlite(text: string): boolean {
+  const isInteger = /^-?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text);
+  return isInteger || canonical('number', String(Number(text))) === canonical('number', text);
 }
 
 function isZeroDate(value: Value | undefined): boolean {

@@ -60,6 +60,11 @@ const FIND_BROKEN = `
         join pg_attribute p on p.attrelid = k.confrelid and p.attnum = x.other) end
   from pg_constraint k where k.conrelid = $1::regclass and k.conname = $2`;
 
+/** It has no row for UTC. A zone such as that of London equals UTC in one season. */
+const ZONE = `
+  select reset_val from pg_settings, (values (now()), (now() + interval '6 months')) seasons (t)
+  where name = 'TimeZone' and t at time zone reset_val <> t at time zone 'UTC'`;
+
 export function postgresInspector(database: SqlDatabase): SourceInspector {
   return {
     readCatalog: (tables, signal) =>
@@ -102,12 +107,13 @@ async function readCatalog(
     tables.set(name, { ...table, columns: new Map(columns) });
   }
   const identity = String((await connection.query(READ_IDENTITY)).rows[0]?.[0]);
+  const zone = (await connection.query(ZONE)).rows[0]?.[0] ?? undefined;
   // A role that only reads the source may have no right on this table.
   const cursors = (await new PostgresStreams(connection).isInstalled())
     ? await tryQuery(connection, `select stream, progress from ${SCHEMA}.cursor`)
     : undefined;
   const rows = cursors !== undefined && 'rows' in cursors ? cursors.rows : [];
-  return { dialect: 'postgres', identity, tables, cursors: cursorRows(rows) };
+  return { dialect: 'postgres', identity, zone, tables, cursors: cursorRows(rows) };
 }
 
 async function readDefinitions(

@@ -8,7 +8,7 @@ import { runAsync } from '../../sink/work.ts';
 import { POSTGRES_SYNTAX } from '../postgres-design.ts';
 import { blamePostgres } from '../postgres-faults.ts';
 import { toPackedRows } from './copied-rows.ts';
-import { findMisreading, isLooseKey, mayChange, respeller } from './postgres-fit.ts';
+import { findMisreading, hasZone, isLooseKey, mayChange, respeller } from './postgres-fit.ts';
 import { truncateName } from './postgres-proposals.ts';
 import { PostgresRows } from './postgres-rows.ts';
 import type { PostgresColumn } from './postgres-schema.ts';
@@ -59,6 +59,8 @@ export function postgresDialect(
     foldName: truncateName,
     proposeForget,
     findMisreading,
+    hasZone,
+    holdsBytes: ({ type }) => type === 'bytea',
     proposeKey: ({ sql }, key) =>
       `alter table ${sql} add unique (${list(key, ({ name }) => quoteName(name))})`,
     proposeOptional: ({ sql }, { name }) =>

@@ -3,8 +3,8 @@
 // PostgreSQL refuses most values that do not fit. But it rounds numbers and times, cuts spaces off
 // a string that is too long, and drops the time of day from a date, all without an error.
 import type { ColumnValue, Row } from '../../../contracts/index.ts';
-import { quoteName } from '../../shared/sql-text.ts';
-import type { Misreading } from '../../sink/dialect.ts';
+import { bytesOfUuid, uuidOf } from '../../shared/named-converters.ts';
+import { BYTES_AS_TEXT, type Misreading } from '../../sink/dialect.ts';
 import {
   bitsAsBytes,
   bytesAsBits,
@@ -26,8 +26,6 @@ export const EXACT: RegExp =
 const LOSSY = /^(real|double precision|date|time.*|interval.*|money|name|"char"|bpchar)(\[\])?$|\(/;
 const NUMBER = /^(smallint|integer|bigint|numeric)/;
 const TEXT = /^(text|character|varchar)/;
-/** No UUID of RFC 9562, because its version is missing, and is found in the first digit instead. */
-const SWAPPED_UUID = '^[147].{13}[^1-8].{4}[89ab]';
 
 const SPELLINGS: readonly (readonly [RegExp, string])[] = [
   [/^varchar/, 'character varying'],
@@ -83,7 +81,8 @@ function keeps(column: PostgresTargetColumn, stored: string, text: string): stri
   const as = (wide: string, value = stored) =>
     `${value}::${wide}${array} = ${text}::${wide}${array}`;
   // Any time is rounded to microseconds as it is read.
-  const isWhole = `${text} !~ '[.][0-9]{6}0*[1-9]'`;
+  // The words for the present would be read as another time at each write.
+  const isWhole = `${text} !~* '[.][0-9]{6}0*[1-9]|now|today|tomorrow|yesterday'`;
   switch (type.replace('[]', '')) {
     case 'numeric':
       return as('numeric');
@@ -103,6 +102,11 @@ function keeps(column: PostgresTargetColumn, stored: string, text: string): stri
     case 'time without time zone':
     case 'time with time zone':
       return `${as('timetz')} and ${isWhole} and ${text} !~ '[0-9]{4}-[0-9]+-'`;
+    case 'interval': {
+      // Nothing says whether the text '90' means seconds.
+      const hasUnit = from.converter === undefined ? `${text} !~ '^[ +-]*[0-9.]+ *$'` : 'true';
+      return `${sameText(type, stored, text)} and ${hasUnit}`;
+    }
     case 'name':
     case '"char"':
       return as('text');
@@ -126,7 +130,7 @@ function bitsFor({ from, native, type }: PostgresTargetColumn): number | undefin
   return Number(lengthOf(native.type) ?? lengthOf(from.native?.type) ?? 1);
 }
 
-/** PostgreSQL reads 32 hexadecimal digits as a `uuid`, and refuses bytes of another length. */
+/** PostgreSQL refuses bytes of another length than 16 as a `uuid`. */
 function isUuidForBytes({ from, type }: PostgresTargetColumn): boolean {
   return type === 'uuid' && baseTypeOf(from) === 'bytea';
 }
@@ -134,38 +138,52 @@ function isUuidForBytes({ from, type }: PostgresTargetColumn): boolean {
 /** See `SinkDialect.findMisreading`. */
 export function findMisreading(column: PostgresTargetColumn): Misreading | undefined {
   if (isUuidForBytes(column)) {
-    const where = `${quoteName(column.name)}::text ~ '${SWAPPED_UUID}'`;
-    const advice =
-      'Some values look swapped by uuid_to_bin(…, 1), and have then become other UUIDs. If so, ' +
-      'leave out strict, and undo the swap in the whole column after the cutover';
-    const reads = 'bytes in their stored order';
-    return { type: column.native.type, reads, values: { where, advice } };
+    const reads = 'bytes as a UUID, whose parts uuid_to_bin(…, 1) stores in another order';
+    return { reads, answers: "'uuid' or 'swappedUuid'", takesUuidKeys: true };
   }
-  const reads = respeller(column) === undefined ? readingOf(column) : undefined;
-  return reads === undefined ? undefined : { type: column.native.type, reads };
-}
-
-function readingOf({ from, native: { type } }: PostgresTargetColumn): string | undefined {
+  if (respeller(column) !== undefined) return undefined;
+  const { from, native } = column;
   const given = baseTypeOf(from);
-  if (NUMBER.test(given) || /^(real|double precision)/.test(given)) {
-    if (/^interval .*(year|month|day|hour|minute)$/.test(type)) return 'a number in its last unit';
-    if (/^interval\b/.test(type)) return 'a number as seconds';
-    if (/^(date|time|timestamp)\b/.test(type)) return 'a number as the digits of a date or time';
-    if (/^bit\b/.test(type)) return 'the digits of a number as bits';
-  }
-  if (given.startsWith('bytea') && /^(text|character|bpchar)\b|\bcitext\b/.test(type)) {
-    return 'bytes as hexadecimal digits';
+  if (NUMBER.test(given) || /^(real|double precision)/.test(given))
+    return misreadNumber(native.type);
+  if (given.startsWith('bytea') && /^(text|character|bpchar)\b|\bcitext\b/.test(native.type)) {
+    return BYTES_AS_TEXT;
   }
   // In SQLite, a column of an unknown type counts as text, and may well hold bytes.
   const isText = from.dialect !== 'sqlite' && /^(text|character|varchar|json|xml)/.test(given);
-  return isText && type.startsWith('bytea') ? 'a backslash as an escape' : undefined;
+  const escapes = { reads: 'a backslash in text as an escape', answers: "'utf8Bytes'" };
+  return isText && native.type.startsWith('bytea') ? escapes : undefined;
+}
+
+function misreadNumber(type: string): Misreading | undefined {
+  if (/^interval\b/.test(type)) {
+    const unit = /(year|month|day|hour|minute)$/.exec(type)?.[1] ?? 'second';
+    return { reads: `a number as ${unit}s`, answers: "'microseconds', 'milliseconds', 'seconds'" };
+  }
+  if (/^(date|time|timestamp)\b/.test(type)) {
+    return {
+      reads: 'a number as the digits of a date or time',
+      answers: "'unixMs', 'unixSeconds'",
+    };
+  }
+  const bits = { reads: 'the digits of a number as bits', answers: 'a function' };
+  return /^bit\b/.test(type) ? bits : undefined;
+}
+
+/** See `SinkDialect.hasZone`. */
+export function hasZone({ type }: PostgresTargetColumn): boolean | undefined {
+  return type.startsWith('timestamp') ? type.includes(' with time zone') : undefined;
+}
+
+function isSwapped({ from }: PostgresTargetColumn): boolean {
+  return from.converter === 'swappedUuid';
 }
 
 /** Returns the function that respells the values of the source, if the column needs one. */
 export function respeller(column: PostgresTargetColumn): ((text: string) => string) | undefined {
   if (NUMBER.test(column.type)) return plainNumbers(column.from);
   if (column.type === 'bytea') return bitsAsBytes(column.from);
-  if (isUuidForBytes(column)) return (text) => text.replace(/^\\x(?=[\da-f]{32}$)/, '');
+  if (isUuidForBytes(column)) return (text) => uuidOf(text, isSwapped(column));
   const length = bitsFor(column);
   return length === undefined ? undefined : (text) => toBits(text, length);
 }
@@ -184,7 +202,7 @@ export function columnValues(
 export function spellForSource(column: PostgresTargetColumn, value: ColumnValue): ColumnValue {
   if (value === null) return null;
   if (column.type === 'bytea') return bytesAsBits(column.from, value) ?? value;
-  if (isUuidForBytes(column)) return `\\x${value.replaceAll('-', '')}`;
+  if (isUuidForBytes(column)) return bytesOfUuid(value, isSwapped(column));
   if (bitsFor(column) !== undefined) return String(BigInt(`0b0${value}`));
   return NUMBER.test(column.type) ? toSourceNumber(column.from, value) : value;
 }
