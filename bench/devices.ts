@@ -9,6 +9,7 @@ import {
 } from './devices/deployment.ts';
 import { type HubCosts, measureHub, startTills } from './devices/measure-fleet.ts';
 import { measureTill, type TillTimes } from './devices/measure-till.ts';
+import { measureTombstones } from './devices/measure-tombstones.ts';
 import { measureUsedTill, type UsedCosts } from './devices/measure-used-till.ts';
 import { hasPouchdb } from './devices/pouch-site.ts';
 import { buildsOf } from './processes/builds.ts';
@@ -20,6 +21,7 @@ const LOAD = {
   changes: 21,
   edited: 1000,
   backlog: 5000,
+  deleted: [0, 50_000, 500_000],
   idleTills: 100,
   fleets: [10, 1000],
   orders: 500,
@@ -31,6 +33,7 @@ const SMOKE_LOAD = {
   changes: 1,
   edited: 2,
   backlog: 5,
+  deleted: [0, 5],
   idleTills: 2,
   fleets: [2, 4],
   orders: 3,
@@ -76,6 +79,7 @@ type Part = (context: BenchContext, load: Load) => Promise<BenchReport>;
 
 export const devices: Bench = benchOf('devices', [oneTill, usedTill, idleTills, fleets]);
 export const usedDevice: Bench = benchOf('devices-used', [usedTill]);
+export const deletingDevice: Bench = benchOf('devices-deleted', [deletingTill]);
 export const hubOfDevices: Bench = benchOf('devices-hub', [fleets]);
 
 function benchOf(name: string, parts: readonly Part[]): Bench {
@@ -169,6 +173,22 @@ async function usedTill(context: BenchContext, load: Load): Promise<BenchReport>
   const title = `devices: a used till with ${products} documents`;
   const columns = ['work', 'system', 'ms', '× PouchDB', '× --checkout', 'target'];
   return { tables: [{ title, columns, rows, notes }], records };
+}
+
+async function deletingTill(context: BenchContext, load: Load): Promise<BenchReport> {
+  const records = [];
+  for (const system of systemsOf(context).filter(({ kind }) => kind === 'cluster')) {
+    context.progress(`devices: a till that deletes orders on ${system.name}`);
+    const deleting = { ...load, starts: context.options.rounds };
+    const costs = await withDeployment(system, (sites) => measureTombstones(sites, deleting));
+    records.push(...costs.map((cost) => ({ ...system, ...cost })));
+  }
+  const rows = records.map(({ bytes, deleted, ms, name }) => {
+    return [name, ...[deleted, ms, bytes / 2 ** 20].map((each) => formatNumber(each))];
+  });
+  const title = `devices: a till with ${load.products} documents that has deleted orders`;
+  const columns = ['system', 'deleted orders', 'start, ms', 'MiB after the start'];
+  return { tables: [{ title, columns, rows, notes: [] }], records };
 }
 
 /** All systems are idle during the same seconds, which saves time and treats them alike. */

@@ -7,7 +7,7 @@ import type { Bench, BenchReport } from './bench.ts';
 import { clients } from './clients.ts';
 import { cluster } from './cluster.ts';
 import { databases } from './databases.ts';
-import { devices, hubOfDevices, usedDevice } from './devices.ts';
+import { deletingDevice, devices, hubOfDevices, usedDevice } from './devices.ts';
 import { failover } from './failover.ts';
 import { keys } from './keys.ts';
 import { locks } from './locks.ts';
@@ -113,6 +113,7 @@ function chooseBenches(names: readonly string[]): readonly Bench[] | undefined {
     syncSplits,
     devices,
     usedDevice,
+    deletingDevice,
     hubOfDevices,
   ];
   const unknown = names.find((name) => !all.some((bench) => bench.name === name));

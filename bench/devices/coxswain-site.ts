@@ -102,13 +102,14 @@ function peersOf({ tills = [], url }: SiteSpec) {
 
 function callsOf(
   engine: SyncEngine,
-  keysOf: (namespace: string) => Pick<KvClient<Doc>, 'get' | 'set' | 'watch'>,
+  keysOf: (namespace: string) => Pick<KvClient<Doc>, 'delete' | 'get' | 'set' | 'watch'>,
 ): Omit<Site, 'close' | 'handler'> {
   const catalogue = keysOf(CATALOGUE);
   return {
     load: (docs) => Promise.all([...docs].map(([key, doc]) => catalogue.set(key, doc))),
     get: async (key) => (await catalogue.get(key))?.content,
     set: (namespace, key, doc) => keysOf(namespace).set(key, doc),
+    delete: (namespace, key) => keysOf(namespace).delete(key),
     pause: () => engine.pause(),
     async catchUp() {
       engine.resume();

@@ -29,6 +29,7 @@ export interface Site {
   load(docs: ReadonlyMap<string, Doc>): Promise<unknown>;
   get(key: string): Promise<Doc | undefined>;
   set(namespace: string, key: string, doc: Doc): Promise<unknown>;
+  delete?(namespace: string, key: string): Promise<unknown>;
   /** Resolves when a till has everything. The till then follows its hub. */
   catchUp(): Promise<void>;
   /** Stops syncing until the next `catchUp`. */

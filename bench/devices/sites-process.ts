@@ -79,6 +79,12 @@ const calls = {
     }
     return nowMs() - beganMs;
   },
+  /** Writes orders with consecutive numbers, and deletes them again. */
+  async deleteOrders(from: number, count: number) {
+    const keys = Array.from({ length: count }, (_, at) => `order-${from + at}`);
+    await Promise.all(keys.map((key) => first().set(CATALOGUE, key, { total: 1 })));
+    await Promise.all(keys.map((key) => first().delete?.(CATALOGUE, key)));
+  },
   async read(number: number) {
     const key = productKey(number);
     if ((await first().get(key)) === undefined) throw new Error(`${key} is missing`);

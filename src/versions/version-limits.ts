@@ -29,6 +29,8 @@ export function faultOfLimits(version: Version): string | undefined {
   if (!fits(contentType)) return refusal('contentType', TEXT);
   if (!fits(createdBy)) return refusal('createdBy', TEXT);
   if (!fits(reason)) return refusal('reason', TEXT);
+  // Other times are derived from this one, and must still fit.
+  if (version.stamp.hlc >= 'f') return refusal('stamp.hlc', 'a time before the year 10,000');
   if (parents.length > MAX_PARENTS) return refusal('parents', `at most ${MAX_PARENTS}`);
   if (labels === undefined || areLabels(labels)) return undefined;
   return refusal('labels', `at most ${MAX_LABELS}, none named __proto__, each with ${TEXT}`);

@@ -1,4 +1,5 @@
 // What an operator does with a hub: commands, endpoints, metrics and a shared data directory.
+import { ConflictStore } from 'coxswain/sync';
 import { expect, test } from 'vitest';
 import { checkClusterOptions } from '../../src/cluster/options/check-options.ts';
 import { start } from '../support/cli.ts';
@@ -103,4 +104,22 @@ test('COXSWAIN_DEVICES makes a hub', () => {
   const isHub = (COXSWAIN_DEVICES: string) =>
     checkClusterOptions({ data: 'data' }, { COXSWAIN_DEVICES }).sites.devices;
   expect([isHub('true'), isHub('false')]).toEqual([true, false]);
+});
+
+test('the command conflicts lists the records of a site, and shows a loser', async () => {
+  const { hub, url } = await served();
+  for (const site of ['till', 'süd']) await leaveConflict(hub, url, site);
+  const conflicts = (...words) => start(['conflicts', ...words, '--url', url]).ended;
+  const store = new ConflictStore({ proposer: hub.proposer, namespace: 'south.orders' });
+  await store.resolve((await store.about('süd'))[0], { type: 'target', by: 'ann' });
+  const { out } = await conflicts('south.orders');
+  expect(out).toMatch(/office won +süd: "from the till"\n.* open +till: "from the till"\n$/);
+  expect(JSON.parse((await conflicts('south.orders', '--open', '--json')).out).key).toBe('till');
+  const { id, key, hasLoser } = JSON.parse((await conflicts('south.orders/süd', '--json')).out);
+  expect([key, hasLoser]).toEqual(['süd', true]);
+  const shown = (await conflicts('south.orders', '--id', id)).out;
+  expect(shown).toMatch(/süd at [^\n]*, lost:\n"from the till"\n/);
+  expect(shown).toMatch(/office at [^\n]*Z:\n"from the office"\n/);
+  const missing = await conflicts('south.orders', '--id', 'none');
+  expect(missing.complaint).toContain("the conflict 'none' does not exist");
 });

@@ -1,6 +1,5 @@
 // What 0.8.0 stores and sends about the changes that a peer has confirmed.
 import { expect, test } from 'vitest';
-import { storedSilenceMs } from '../../src/sync/peers/silences.ts';
 import { readRequest } from '../../src/sync/protocol/index.ts';
 import { openHub } from '../support/sync/open-hub.ts';
 
@@ -41,13 +40,4 @@ test('a pull of 0.8.0 asks for a linearizable read', () => {
 
 test('a header of 0.8.0 says that no batch follows', () => {
   expect(readRequest(JSON.parse(REQUEST), () => []).header.isDrained).toBe(true);
-});
-
-test("a member's question of 0.8.0 is no silence that counts towards the expiry", () => {
-  const silentMs = (text: string) => {
-    const log = { latest: () => ({ revision: 1, content: Buffer.from(text) }) };
-    return storedSilenceMs({ log, clock: { wallMs: () => 5000 } }, { site: 'till' });
-  };
-  expect(silentMs('{"format":1,"isSilent":true,"sinceMs":1000,"isQuestion":true}')).toBe(0);
-  expect(silentMs('{"format":1,"isSilent":true,"sinceMs":1000}')).toBe(4000);
 });

@@ -49,8 +49,8 @@ export interface KvSettings {
   /** The maximum number of pinned versions. Default 10 000. */
   readonly maxPins: number;
   /**
-   * How far ahead the clock of another site may be, in ms. Versions that it wrote with a later
-   * clock are refused. Default 60 000.
+   * How far the clocks of two sites may differ, in ms. Beyond that, both sites warn, and a write no
+   * longer inherits the time of the version that it replaces. Default 60 000.
    */
   readonly maxClockAheadMs: number;
   /**

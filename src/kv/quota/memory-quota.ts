@@ -8,7 +8,7 @@
 // These quotas differ between members. They decide what a leader logs, and never what `apply` does.
 import type { Quota } from '../../contracts/index.ts';
 import { checkOptions } from '../../lib/check-arguments.ts';
-import { type Footprint, footprintOf } from '../state/footprint.ts';
+import { type Footprint, footprintOf, footprintOfTombstones } from '../state/footprint.ts';
 import type { KvState } from '../state/kv-state.ts';
 import { type Growth, JOBS_NAMESPACE } from './growth.ts';
 import { MEMORY_BYTES, readMemoryLimits } from './memory-limits.ts';
@@ -24,6 +24,11 @@ const MAX_ROW_BYTES = 12 * 1024 * MIB;
 /** The share of a quota that locks may take beyond it. Records of jobs have another such share. */
 const RESERVE_SHARE = 1 / 8;
 const JOB_RECORD_BYTES = 500;
+/**
+ * Tombstones get what the keys leave of a quota, and a sync engine purges the others within a
+ * minute. So they do not count, except beyond this share of the quota: no engine may be running.
+ */
+const UNCOUNTED_SHARE = 1 / 2;
 
 const MAKE_ROOM =
   'Delete keys and then run `coxswain compact` (compactHistory), or lower keepBytes with ' +
@@ -66,11 +71,29 @@ export class MemoryQuota {
   quotasOf(state: KvState): Quota[] {
     processMemory.update(this.#account, footprintOf(state));
     const { rowBytes } = state.rows;
+    const tombstones = footprintOfTombstones(state);
+    const quotaOf = (name: 'heap' | 'memory', kind: keyof Footprint): Quota => {
+      const { limitBytes, usedBytes } = this.#usage(kind);
+      const uncountedBytes = Math.min(tombstones[kind], Math.floor(limitBytes * UNCOUNTED_SHARE));
+      return { name, usedBytes: usedBytes - uncountedBytes, limitBytes, advice: ADVICE[name] };
+    };
     return [
-      this.#quota('heap', 'heapBytes'),
-      this.#quota('memory', 'totalBytes'),
+      quotaOf('heap', 'heapBytes'),
+      quotaOf('memory', 'totalBytes'),
       { name: 'rows', usedBytes: rowBytes, limitBytes: MAX_ROW_BYTES, advice: ADVICE.rows },
     ];
+  }
+
+  /** Infinity if all tombstones fit. */
+  roomForTombstones(state: KvState): number {
+    processMemory.update(this.#account, footprintOf(state));
+    const tombstones = footprintOfTombstones(state);
+    const counts = (['heapBytes', 'totalBytes'] as const).map((kind) => {
+      const { limitBytes, usedBytes } = this.#usage(kind);
+      if (usedBytes <= limitBytes || tombstones[kind] === 0) return Number.POSITIVE_INFINITY;
+      return Math.floor(state.tombstones.size * (1 - (usedBytes - limitBytes) / tombstones[kind]));
+    });
+    return Math.max(0, Math.min(...counts));
   }
 
   /**
@@ -96,7 +119,7 @@ export class MemoryQuota {
     processMemory.update(this.#account, NO_MEMORY);
   }
 
-  #quota(name: 'heap' | 'memory', kind: keyof Footprint): Quota {
+  #usage(kind: keyof Footprint): Pick<Quota, 'limitBytes' | 'usedBytes'> {
     // Each thread has its own heap.
     const elsewhereBytes = kind === 'totalBytes' ? processMemory.otherThreadsBytes : 0;
     const usedBytes = processMemory.states[kind] + elsewhereBytes;
@@ -104,7 +127,7 @@ export class MemoryQuota {
     if (usedBytes > usualBytes / 8) processMemory.watch();
     const leftBytes = this.#limitOf(kind) * USABLE_SHARE - processMemory.others[kind];
     const limitBytes = Math.floor(Math.min(usualBytes, Math.max(leftBytes / 2, usualBytes / 4)));
-    return { name, usedBytes, limitBytes, advice: ADVICE[name] };
+    return { usedBytes, limitBytes };
   }
 
   /** The quota beside a host that needs little memory. */

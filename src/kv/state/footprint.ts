@@ -17,15 +17,25 @@ const KEY_INDEX_BYTES = 64;
 /** Slabs also hold garbage, and each older row has a place in the address table. */
 const ROW_FACTOR = 1.2;
 const ROW_HEADER_BYTES = 56;
+/** The id of a tombstone in its group. */
+const TOMBSTONE_HEAP_BYTES = 24;
 
 export function footprintOf(state: KvState): Footprint {
   const { chunks, expiries, leases, locks, log, pins, revision, rows } = state;
   const logBytes = (revision - log.floor + state.namespaces.size) * REVISION_HEAP_BYTES;
   const lifetimeBytes = leases.heapBytes + locks.heapBytes + expiries.heapBytes;
-  const heapBytes = logBytes + lifetimeBytes + rows.heapBytes + pins.heapBytes;
+  const listBytes = state.tombstones.size * TOMBSTONE_HEAP_BYTES;
+  const heapBytes = logBytes + lifetimeBytes + listBytes + rows.heapBytes + pins.heapBytes;
   const rowBytes = Math.ceil(rows.rowBytes * ROW_FACTOR) + rows.table.size * KEY_INDEX_BYTES;
   const contentBytes = rows.objectContentBytes + pins.contentBytes + chunks.bytes;
   return { heapBytes, totalBytes: heapBytes + rowBytes + contentBytes };
+}
+
+/** The part of `footprintOf` that purging all tombstones would free. */
+export function footprintOfTombstones({ tombstones: { rowBytes, size } }: KvState): Footprint {
+  const heapBytes = size * TOMBSTONE_HEAP_BYTES;
+  const totalBytes = heapBytes + Math.ceil(rowBytes * ROW_FACTOR) + size * KEY_INDEX_BYTES;
+  return { heapBytes, totalBytes };
 }
 
 /** Estimates what new keys would add, if their names and contents have `bytes` in all. */

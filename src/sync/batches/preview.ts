@@ -37,7 +37,8 @@ export async function previewOf(
     });
   }
   const planned = await applier.preview(peer, batch);
-  const changes = planned.map(({ outcome, version }) => {
+  const ofKeys = planned.filter(({ version }) => batch.next.namespaces.includes(version.namespace));
+  const changes = ofKeys.map(({ outcome, version }) => {
     const { deleted, key, namespace } = version;
     return { namespace, key, deleted, outcome };
   });

@@ -227,7 +227,7 @@ export class ConflictStore<V> {
     const origin = originOf(record, labels);
     const write = this.#recordOf(key, record);
     if (known?.hasLoser !== true) return { write, condition, origin };
-    const id = supersededIdOf(known.conflict.key, known.revision);
+    const id = supersededIdOf(known.conflict);
     const superseded = this.#recordOf(id, supersededRecord(known, this.#codec));
     return { write, superseded, condition, origin };
   }
@@ -235,13 +235,15 @@ export class ConflictStore<V> {
   /**
    * Used by `VersionReceiver`. Returns the conditions for writing these records: none has changed
    * since it was read, and there is room for the new ones. Throws ERR_QUEUE_FULL when more than
-   * `maxConflicts` are new.
+   * `maxConflicts` are new. `areSuperseded` is for the records of other sites.
    */
-  conditionsFor(records: readonly RecordedConflict[]): readonly Condition[] {
+  conditionsFor(records: readonly RecordedConflict[], areSuperseded = false): readonly Condition[] {
     const { maxConflicts = DEFAULT_MAX_CONFLICTS } = this.#options;
     const same = records.map(({ condition }) => condition);
     const count = countNew(records);
-    for (const { superseded } of records) this.#evictor.adding(superseded?.content?.length ?? 0);
+    for (const { superseded, write } of records) {
+      this.#evictor.adding((areSuperseded ? write : superseded)?.content?.length ?? 0);
+    }
     if (count === 0) return same;
     if (count > maxConflicts) {
       const message = `${count} new conflicts at once; maxConflicts is ${maxConflicts}`;
@@ -374,6 +376,6 @@ function changed(id: string, cause?: unknown): CoxswainError {
 }
 
 function superseded(id: string): CoxswainError {
-  const message = `a later conflict has superseded '${id}': to bring back its loser, write the key`;
+  const message = `the conflict '${id}' is superseded: to bring back its loser, write the key`;
   return new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied' });
 }

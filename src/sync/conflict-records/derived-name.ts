@@ -20,7 +20,11 @@ export function stemsOf(name: string): readonly string[] {
   return isShort ? [name] : [name, shortened(name)];
 }
 
+export function hashOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 32);
+}
+
 function shortened(name: string): string {
   const start = name.slice(0, KEPT_UNITS).replace(/\p{Surrogate}$/u, '');
-  return `${start}#${createHash('sha256').update(name).digest('hex').slice(0, 32)}`;
+  return `${start}#${hashOf(name)}`;
 }

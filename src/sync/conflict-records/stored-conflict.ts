@@ -3,7 +3,7 @@ import type { Conflict, Resolution } from '../../conflicts/index.ts';
 import { MsgpackReader, MsgpackWriter } from '../../encoding/msgpack/index.ts';
 import { decodeVersion, type KvClient, type KvVersion, type ValueCodec } from '../../kv/index.ts';
 import type { Version } from '../../versions/index.ts';
-import { stemsOf, withSuffix } from './derived-name.ts';
+import { hashOf, stemsOf, withSuffix } from './derived-name.ts';
 
 /** A conflict in a `ConflictStore`. */
 export interface StoredConflict<V> {
@@ -31,10 +31,12 @@ export interface StoredConflict<V> {
    */
   readonly guesses: readonly string[];
   /**
-   * A later conflict has taken over the id, and this record has moved to an id of its own, so that
-   * its loser stays readable. It cannot be resolved again.
+   * The record has an id of its own, and cannot be resolved again: a later conflict has taken over
+   * the usual id, or another site has decided this one. Its loser stays readable.
    */
   readonly isSuperseded: boolean;
+  /** The name of the site that has decided it. Undefined for this site. */
+  readonly decidedIn?: string | undefined;
   /** When it was found and when it was decided, in ms since 1970, by the clock of the log. */
   readonly openedAt: number;
   readonly decidedAt: number;
@@ -57,6 +59,8 @@ export interface ConflictRecord {
   /** The conflict is open because the resolver failed, and not because it chose to defer. */
   readonly isFailed?: boolean | undefined;
   readonly guesses?: readonly string[] | undefined;
+  /** The names of the sites through which the record has come. The first one has decided. */
+  readonly via?: readonly string[] | undefined;
 }
 
 /** The author of a decision between equal contents. */
@@ -96,10 +100,12 @@ export function chooseConflictId(
 
 /**
  * Returns the id to which a record moves when it is superseded. It ends with no site, so it is not
- * the id of a current record, and it lacks the prefixes below, so no decision has to read it.
+ * the id of a current record, and it lacks the prefixes below, so no decision has to read it. Every
+ * site derives the same id from the two sides, whose dots a split may rename.
  */
-export function supersededIdOf(key: string, revision: number): string {
-  return withSuffix(key, `# ${revision}`);
+export function supersededIdOf({ key, source, target }: Conflict<unknown>): string {
+  const sides = [source, target].map(({ checksum, stamp }) => stamp.hlc + checksum);
+  return withSuffix(key, `# ${hashOf(sides.sort().join())}`);
 }
 
 /** The ids of a key's current conflicts begin with one of these. Those of other keys may, too. */
@@ -146,6 +152,7 @@ export function readConflict<V>(
     hasLoser: !isOpen && record.isLossless !== true,
     guesses,
     isSuperseded: decidedAt !== undefined,
+    ...(record.via && { decidedIn: record.via[0] }),
     openedAt,
     decidedAt: decidedAt ?? createdAt,
     revision,

@@ -1,7 +1,5 @@
-// Persists since when a peer has been silent, so that `expiryMs` keeps running across restarts and
-// elections. The leader records the start of a silence, and the next member that the peer contacts
-// records its end. A member that misses the peer uses the same record to ask the others. A site
-// whose peers keep calling the leader writes nothing.
+// Asks the other members of this site whether a peer calls one of them. A member that misses the
+// peer stores a silence, and the next member that the peer contacts stores its end.
 import type { Clock } from '../../contracts/index.ts';
 import type { KvCommand } from '../../kv/index.ts';
 import type { SiteLog } from '../../versions/index.ts';
@@ -9,9 +7,6 @@ import { metadataWrite, readMetadata } from '../common/metadata-keys.ts';
 import { METADATA_NAMESPACE } from '../protocol/index.ts';
 import type { PeerSession } from './peer-session.ts';
 
-/** A silence is stored once it has lasted for this fraction of `expiryMs`, or for a day. */
-const STORED_FRACTION = 1 / 10;
-const DAY_MS = 86_400_000;
 const QUESTION = { isSilent: true, isQuestion: true } as const;
 
 interface Silence {
@@ -19,7 +14,7 @@ interface Silence {
   readonly isSilent: boolean;
   /** The start of this state, by the wall clock. */
   readonly sinceMs: number;
-  /** Any member may ask, also one with a wrong clock, so this silence makes no peer expire. */
+  /** Without it, a member of 0.8.0 would let the peer expire. */
   readonly isQuestion?: true;
 }
 
@@ -27,31 +22,6 @@ interface SilenceStore {
   readonly clock: Clock;
   readonly log: SiteLog;
   propose(command: KvCommand): Promise<unknown>;
-}
-
-/** A lower bound for how long the peer has been silent, according to the stored record. */
-export function storedSilenceMs(site: SilenceStore, peer: PeerSession): number {
-  const { silence } = read(site, peer);
-  return isLasting(silence) ? site.clock.wallMs() - silence.sinceMs : 0;
-}
-
-/** Records that the peer is silent, unless it is not or that is already stored. */
-export async function recordSilence(
-  site: SilenceStore,
-  peer: PeerSession,
-  expiryMs: number,
-): Promise<void> {
-  const { clock } = site;
-  const { revision, silence } = read(site, peer);
-  const ageMs = silence === undefined ? Infinity : clock.wallMs() - silence.sinceMs;
-  // If the clock was set back, the silence is counted from now.
-  if (isLasting(silence) && ageMs >= 0) return;
-  const sinceContactMs =
-    peer.lastContactMs === undefined ? Infinity : clock.now() - peer.lastContactMs;
-  // A peer may contact only other members. They should not have to correct the record constantly.
-  const silentMs = Math.min(Math.abs(ageMs), sinceContactMs);
-  if (silentMs < Math.min(expiryMs * STORED_FRACTION, DAY_MS)) return;
-  await write(site, peer, { isSilent: true }, revision);
 }
 
 /** Stores a silence for another member to end, unless one is already stored. */
@@ -76,10 +46,6 @@ export function endSilence(site: SilenceStore, peer: PeerSession): void {
     peer.isEndingSilence = false;
   };
   write(site, peer, { isSilent: false }, revision).then(done, done);
-}
-
-function isLasting(silence: Silence | undefined): silence is Silence {
-  return silence?.isSilent === true && silence.isQuestion !== true;
 }
 
 function keyOf({ site }: PeerSession): string {

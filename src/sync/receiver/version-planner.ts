@@ -49,12 +49,14 @@ export interface VersionPlanner {
   readonly resolverSignature?: string;
   /** Set if it has the default merge, with lists that are merged item by item. @internal */
   readonly lists?: ListRules | undefined;
+  /** Plans the records of the conflicts that other sites have decided. @internal */
+  readonly losers?: VersionPlanner;
   /** A sync engine calls it before the first plan. @internal */
   share?(work: SharedWork): void;
   /**
    * Plans the writes for versions from another site, and writes nothing. Each key may occur once.
-   * `known` has the writes that this site knows in the namespace. If it covers a version whose key
-   * does not exist here, the key was deleted, and the version is ignored.
+   * `known` has the writes whose tombstones may be purged. If it covers a version whose key does
+   * not exist here, the key was deleted, and the version is ignored.
    */
   plan(versions: readonly Version[], known: Vector): Promise<VersionPlan>;
   /**

@@ -32,11 +32,6 @@ export interface SyncPeer {
   /** Default: a `PushStrategy` and a `PullStrategy` without options. */
   readonly strategies?: readonly SyncStrategy[];
   /**
-   * Tombstones are kept until the peer has applied them, or has been silent for this long, in ms.
-   * After that, an edit there that has not seen the deletion resurrects the key. Default 30 days.
-   */
-  readonly expiryMs?: number;
-  /**
    * A peer without `addresses` is considered lost once it has sent no request for this long, in ms.
    * Default: a minute for each member of this site, and longer for a peer that connects less often.
    */
@@ -104,8 +99,8 @@ export interface SyncEngineOptions {
    */
   readonly maxDeadLetters?: number;
   /**
-   * The maximum number of tombstones to keep for peers that have not applied them. Beyond it, the
-   * oldest are purged with a warning, as if the peer had expired. Default 1 000 000.
+   * The maximum number of tombstones to keep. Beyond it, or beyond a memory quota, the oldest are
+   * purged. An edit that has not seen such a deletion resurrects the key. Default 1 000 000.
    */
   readonly maxTombstones?: number;
   /** Default: the system clock. */
@@ -166,7 +161,6 @@ const PEER: Rules = {
   addresses: ADDRESSES,
   strategies: STRATEGIES,
   namespaces: guard(LIST),
-  expiryMs: wholeNumber(1),
   silenceMs: wholeNumber(1),
   maxBytesPerSec: wholeNumber(1000),
   unsharedNamespaces: {
@@ -206,6 +200,10 @@ export function checkReceiver(receiver: VersionPlanner, namespace: string): void
 
 /** Throws ERR_INVALID_OPTION. */
 export function checkPeer(call: string, peer: SyncPeer): void {
+  checkArgument(`${call}: expiryMs`, Reflect.get(Object(peer), 'expiryMs'), {
+    accepted: 'nothing, since time no longer removes a tombstone. Remove this option',
+    accepts: (value) => value === undefined,
+  });
   checkOptions(call, peer, PEER);
   checkArgument(`${call}: site`, peer.site, SITE);
   if (peer.namespaces !== undefined) {

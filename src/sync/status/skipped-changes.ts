@@ -2,8 +2,8 @@
 // cursor may have passed them: the namespace was not shared at that time. Each version is read
 // once.
 import { type Dot, type SiteLog, siteNameOf, type Version } from '../../versions/index.ts';
-import { writesIn } from '../../versions/internal.ts';
-import { isAbsence, isWrittenHere, ownVector } from '../protocol/index.ts';
+import { ownVector, writesIn } from '../../versions/internal.ts';
+import { isAbsence, isWrittenHere } from '../protocol/index.ts';
 import { hasRunOut } from './joint-writes.ts';
 
 /** The part of a version that decides whether a peer lacks it. */

@@ -82,11 +82,12 @@ export class MergingSites<Name extends string> {
     return sites[0]?.get('k');
   }
 
+  /** The records of the conflicts that these sites have decided themselves. */
   async records(...names: readonly Name[]): Promise<StoredConflict<unknown>[]> {
     const records: StoredConflict<unknown>[] = [];
     for (const name of names.length > 0 ? names : (Object.keys(this.at) as Name[])) {
       for await (const record of this.at[name].receivers[0]?.conflicts.list() ?? []) {
-        records.push(record);
+        if (record.decidedIn === undefined) records.push(record);
       }
     }
     return records;

@@ -79,7 +79,7 @@ export class SiteCluster {
     id: string,
     peer: string,
     members = ['a', 'b', 'c'],
-    options: Pick<SyncPeer, 'expiryMs' | 'silenceMs'> = {},
+    options: Pick<SyncPeer, 'silenceMs'> = {},
   ): Promise<void> {
     const { clock: shared, lines } = this.#world;
     const clock: Clock = {

@@ -1,6 +1,8 @@
 // Two clocks: leases go by the time of the log, dates and stamps by the time of day.
+
 import { resolvers } from 'coxswain/conflicts';
 import type { Version } from 'coxswain/versions';
+import { hybridTimeMs } from 'coxswain/versions';
 import { expect, test } from 'vitest';
 import { TestMachine } from '../../support/kv/machine.ts';
 
@@ -80,11 +82,9 @@ test('after a clock was a month ahead, new writes have the right date', async ()
   const laptop = await TestMachine.create({ site: 'laptop@1' });
   phone.wallMs = phone.timeMs + 30 * DAY;
   phone.set('a', 'that day');
-  const refused = receive(laptop, latest(phone));
-  expect(refused).toMatchObject({ ok: false, reason: 'malformed' });
-  expect('message' in refused && refused.message).toMatch(
-    /phone@1 .* 2592000000 ms ahead .* 60000/,
-  );
+  expect(receive(laptop, latest(phone))).toMatchObject({ ok: true });
+  laptop.set('c', 'another key');
+  expect(hybridTimeMs(latest(laptop, 'c').stamp.hlc)).toBe(laptop.timeMs);
   phone.wallMs = undefined;
   phone.set('b', 'today');
   phone.set('a', 'today');

@@ -77,11 +77,6 @@ test.each<[string, (version: Version) => unknown, RegExp]>([
   ['no stamp', ({ stamp: _, ...rest }) => rest, /stamp/],
   ['another key', (v) => ({ ...v, key: 'b' }), /of the key/],
   [
-    'a clock that is far ahead',
-    (v) => ({ ...v, stamp: { ...v.stamp, hlc: 'ffffffffffff0000' } }),
-    /ahead/,
-  ],
-  [
     'a write of this site that never was',
     (v) => ({
       ...v,

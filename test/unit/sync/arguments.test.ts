@@ -137,17 +137,6 @@ describe('a received version', () => {
     }
     expect(us.machine.revision).toBe(0);
   });
-
-  it('is refused with the site whose clock is too far ahead, and by how much', async () => {
-    const [eu, us] = [await Site.create('eu'), await Site.create('us')];
-    eu.timeMs += 3_600_000;
-    await eu.versions.createVersion('k', 1);
-    const error = {
-      code: 'ERR_VERSION_RECORD',
-      message: expect.stringMatching(/eu@1.* 3600000 ms/),
-    };
-    await expect(us.receiver().receive(eu.latest())).rejects.toMatchObject(error);
-  });
 });
 
 it('a decision about a conflict is refused if a part of it is missing or misspelt', async () => {

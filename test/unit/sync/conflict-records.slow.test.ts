@@ -231,7 +231,7 @@ test.each([
   await world.close();
 });
 
-test('a site is current once its own decision is replaced by the merge of its peer', async () => {
+test('a site whose decision a merge has replaced is current once its loser has left', async () => {
   const eu = { receiver: { resolver: acceptSource() } };
   const sites = await MergingSites.open({ eu, us: {}, ap: {} });
   await sites.set('eu', { a: 1 });
@@ -241,6 +241,8 @@ test('a site is current once its own decision is replaced by the merge of its pe
   await sites.send('ap', 'eu');
   await sites.send('us', 'eu');
   expect(sites.at.eu.get('k')).toEqual({ a: 1, b: 1 });
+  expect(sites.at.eu.status('us').state).toBe('syncing');
+  await sites.send('eu', 'us', 'us');
   expect(sites.at.eu.status('us').state).toBe('current');
 });
 

@@ -3,6 +3,7 @@ import { resolvers } from 'coxswain/conflicts';
 import { byteValues, KvClient } from 'coxswain/kv';
 import { expect, test } from 'vitest';
 import { MergingSites, OLD_MERGE } from '../../support/sync/merging-sites.ts';
+import { HOLDS_EARLY_VERSIONS } from '../../support/sync/sync-world.ts';
 
 const ID = '1795292668348461057';
 const withResolver = (resolver) => ({ receiver: { resolver } });
@@ -211,6 +212,7 @@ test('two merges of the same writes need no third, however many epochs wrote the
 
 test('no peer is current at either end while a dead letter keeps them different', async () => {
   const { world } = new MergingSites();
+  Object.assign(world, HOLDS_EARLY_VERSIONS);
   const eu = await world.site('eu', { peers: ['us'] });
   const us = await world.site('us', { peers: ['eu'] });
   await world.agree();
@@ -221,7 +223,7 @@ test('no peer is current at either end while a dead letter keeps them different'
   const reason = 'dead letters at us keep the two sites different';
   expect([eu.status(), us.status()]).toMatchObject([
     { state: 'syncing', reason },
-    { state: 'syncing', reason: `${reason}, because the clock of eu was ahead of the clock of us` },
+    { state: 'syncing', reason },
   ]);
   await world.agree();
   expect(us.get('k')).toBe(1);

@@ -1,28 +1,44 @@
 // The counter in the guide to merges, run as it is printed there, and the limits that it states.
 import { readFile } from 'node:fs/promises';
 import { resolvers } from 'coxswain/conflicts';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { MergingSites } from '../../support/sync/merging-sites.ts';
-import type { EngineSite } from '../../support/sync/sync-world.ts';
+import { type EngineSite, SyncWorld } from '../../support/sync/sync-world.ts';
 
 interface Counter {
-  addLike(post: string, site: string): Promise<unknown>;
+  addLike(post: string): Promise<unknown>;
   countLikes(post: string): Promise<number>;
 }
 
 const guide = await readFile(new URL('../../../docs/guide/merges.md', import.meta.url), 'utf8');
 const [, code] = /## Counters\n[\s\S]*?```js\n([\s\S]*?)```/.exec(guide) ?? [];
 
-function counterAt(site: EngineSite): Counter {
-  const run = new Function('cluster', `${code}; return { addLike, countLikes };`);
-  return run({ keys: () => site.keys() });
+/** By default, the field has the name of the site. */
+function counterAt(site: EngineSite, random = { randomUUID: () => site.name }): Counter {
+  const run = new Function('cluster', 'crypto', `${code}; return { addLike, countLikes };`);
+  return run({ keys: () => site.keys() }, random);
 }
+
+test("the guide's counter does not fall if a wiped site counts before its first copy", async () => {
+  const world = new SyncWorld({ hasTerms: true });
+  onTestFinished(async () => void (await world.close()));
+  const hub = await world.site('hub', { peers: [{ site: 'till' }] });
+  for (const likes of [5, 1]) {
+    const till = await world.unstarted('till', { peers: [{ site: 'hub', addresses: ['hub'] }] });
+    const counter = counterAt(till, crypto);
+    for (let count = 0; count < likes; count++) await counter.addLike('k');
+    await world.value(till.engine.start());
+    await world.agree(hub, till);
+    await world.value(till.engine.close());
+  }
+  expect(await counterAt(hub).countLikes('k')).toBe(6);
+});
 
 test("the guide's counter counts every like from concurrent callers at three sites", async () => {
   const names = ['eu', 'us', 'ap'] as const;
   const sites = await MergingSites.open({ eu: {}, us: {}, ap: {} });
   const likeTwice = (name: (typeof names)[number]) => {
-    return [1, 2].map(() => counterAt(sites.at[name]).addLike('k', name));
+    return [1, 2].map(() => counterAt(sites.at[name]).addLike('k'));
   };
   for (const [from, to] of [
     ['eu', 'us'],
@@ -45,7 +61,7 @@ test("the guide's counter is right after both sites have pruned their ancestor",
   await sites.exchange(1);
   for (const name of ['eu', 'us'] as const) {
     await sites.world.clock.advance(1);
-    for (let count = 0; count < 4; count++) await counterAt(sites.at[name]).addLike('k', name);
+    for (let count = 0; count < 4; count++) await counterAt(sites.at[name]).addLike('k');
   }
   expect(await sites.settled()).toEqual({ eu: 5, us: 5 });
   expect(await sites.guesses()).toEqual(['/eu', '/us']);
@@ -60,7 +76,7 @@ test("the guide's counter records a guess if pruning lowers a third count", asyn
   await sites.send('ap', 'eu');
   for (const name of ['eu', 'us'] as const) {
     await sites.world.clock.advance(1);
-    for (let count = 0; count < 4; count++) await counterAt(sites.at[name]).addLike('k', name);
+    for (let count = 0; count < 4; count++) await counterAt(sites.at[name]).addLike('k');
   }
   expect(await sites.settled()).toEqual({ eu: 4, us: 4, ap: 1 });
   expect(await sites.guesses()).toEqual(['/ap']);

@@ -71,8 +71,8 @@ export const SITES: readonly Mutant[] = [
     edits: [
       {
         file: 'src/kv/state/retention.ts',
-        find: 'epochs.cluster !== undefined && !this.#isForgotten',
-        replace: "epochs.cluster === '' && !this.#isForgotten",
+        find: 'epochs.cluster !== undefined && !isForgotten',
+        replace: "epochs.cluster === '' && !isForgotten",
       },
     ],
   },

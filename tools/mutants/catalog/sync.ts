@@ -51,18 +51,6 @@ export const SYNC: readonly Mutant[] = [
     ],
   },
   {
-    name: 'any-clock-is-believed',
-    bug: 'one site with a clock that is years ahead carries the clocks of all others away',
-    source: 'Kulkarni et al. 2014, §4: logical physical clocks',
-    edits: [
-      {
-        file: REFUSALS,
-        find: 'dateMs + maxClockAheadMs) return',
-        replace: 'dateMs + Number.MAX_VALUE) return',
-      },
-    ],
-  },
-  {
     name: 'late-version-hides-a-later-one',
     bug: 'a repeated version replaces the later one that waits for a decision',
     source: 'Almeida et al. 2014: dotted version vectors',

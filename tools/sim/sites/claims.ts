@@ -4,8 +4,16 @@ import { createPrng, nextFloat, type Prng } from '../../../src/lib/prng.ts';
 import type { SyncPeerStatus } from '../../../src/sync/index.ts';
 import type { SiteLog, Version } from '../../../src/versions/index.ts';
 import { addVector } from '../../../src/versions/internal.ts';
-import { grantedBy, type Holdings, includes, nameOf, type UserChange } from './holdings.ts';
+import {
+  type DecidedLoser,
+  grantedBy,
+  type Holdings,
+  includes,
+  nameOf,
+  type UserChange,
+} from './holdings.ts';
 import { dotInRuns } from './in-runs.ts';
+import { NAMESPACE } from './plan.ts';
 import { EXTRAS, SPARE } from './shared-namespaces.ts';
 import type { SimMember } from './sim-member.ts';
 import type { SimSite } from './sim-site.ts';
@@ -92,7 +100,26 @@ export class Claims {
     if (new Set(own.map(nameOf)).size > (unsent ?? Infinity)) this.#fail(`${says} ${textOf(own)}`);
     const due = [...own, ...missing.filter(({ namespace }) => shared.includes(namespace))];
     if (state === 'current' && due.length > 0) this.#fail(`${says} ${textOf(due)}`);
+    if (state === 'current' && shared.includes(NAMESPACE))
+      this.#judgeLosers(member, peer, member.holdings.decided, says);
     if (isComplete) this.#judgeCopy(member, peer);
+  }
+
+  /** A site may be wiped only if its peer also has the writes that have lost there. */
+  #judgeLosers(
+    member: SimMember,
+    peer: SimSite,
+    losers: readonly DecidedLoser[],
+    says: string,
+  ): void {
+    const { hub, objects } = this.#world.plan;
+    // An eviction is announced.
+    if (member.site === hub || objects?.maxConflicts !== undefined) return;
+    const lost = losers.find(
+      (each) => each.namespace === NAMESPACE && !peer.holdings.hasLoser(each),
+    );
+    if (losers.length > 0) this.#world.count('judged: losers');
+    if (lost !== undefined) this.#fail(`${says} the loser ${lost.id}`);
   }
 
   /** The copy of a namespace has all that the peer had before the two sites shared it. */
@@ -210,6 +237,7 @@ export class Claims {
       const peer = this.#peerOf(member, name);
       return { name, changes, peer, history: peer?.history };
     });
+    const losers = [...site.holdings.decided];
     const call = `${member.name}.${only ? `waitFor('${only}')` : 'waitForAll()'}`;
     this.#world.note(site.name, `calls ${call}`);
     try {
@@ -224,6 +252,8 @@ export class Claims {
       const due = changes.filter(({ namespace }) => shared.includes(namespace));
       const missing = this.#lackingFor(member, peer, due);
       if (missing.length > 0) this.#fail(`${call} resolved, but ${name} lacks ${textOf(missing)}`);
+      if (shared.includes(NAMESPACE))
+        this.#judgeLosers(member, peer, losers, `${call} resolved, but ${name} lacks`);
     }
     return true;
   }

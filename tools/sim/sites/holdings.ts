@@ -2,6 +2,7 @@
 // applied, and trusts no checkpoint, no vector of a site, and no status.
 import { isGranted } from '../../../src/lib/grants.ts';
 import { readMetadata } from '../../../src/sync/common/metadata-keys.ts';
+import { conflictRecords } from '../../../src/sync/conflict-records/stored-conflict.ts';
 import type { StoredGrants } from '../../../src/sync/peers/device-session.ts';
 import { SyncMetadata } from '../../../src/sync/protocol/index.ts';
 import type { Dot, SiteLog, Vector, Version } from '../../../src/versions/index.ts';
@@ -22,11 +23,21 @@ export interface UserChange {
   readonly isDeletion: boolean;
 }
 
+/** A write that has lost a conflict, as a whole or in some fields. */
+export interface DecidedLoser {
+  readonly namespace: string;
+  readonly id: string;
+}
+
 export class Holdings {
   readonly #log: SiteLog;
   readonly #metadata: SyncMetadata;
   /** For each key, the writes in all versions that it has ever had here. */
   readonly #seen = new Map<string, Record<string, number>>();
+  /** The losers in all records that this member has ever had. */
+  readonly #losers = new Set<string>();
+  /** Those that this site has decided itself. */
+  readonly decided: DecidedLoser[] = [];
   #revision = 0;
 
   constructor(log: SiteLog) {
@@ -42,6 +53,7 @@ export class Holdings {
     const versions: Version[] = [];
     const start = Math.max(log.floor, this.#revision);
     for (let next = log.after(start); next; next = log.after(next.revision)) {
+      for (const stored of next.versions) this.#noteLosers(stored);
       for (const stored of next.versions.filter(({ namespace }) => !namespace.includes('.'))) {
         const version = inRuns(stored, log);
         const seen = this.#seen.get(nameOf(version)) ?? {};
@@ -57,6 +69,22 @@ export class Holdings {
   /** True if this member has applied the change, or a version that has replaced it. */
   hasApplied(change: UserChange): boolean {
     return includes(this.#seen.get(nameOf(change)) ?? {}, change);
+  }
+
+  hasLoser({ id }: DecidedLoser): boolean {
+    return this.#losers.has(id);
+  }
+
+  #noteLosers({ content, namespace }: Version): void {
+    if (content === undefined || !namespace.endsWith('.conflicts')) return;
+    const { conflict, decidedAt, isLossless, outcome } = conflictRecords().decode(content);
+    const { source, target } = conflict;
+    const idOf = (side: Version) => `${nameOf(side)} at ${side.stamp.hlc} (${side.checksum})`;
+    for (const side of [source, target]) this.#losers.add(idOf(side));
+    if (isLossless || decidedAt !== undefined) return;
+    // Of a merge that is too long for a message, only the local side travels.
+    const loser = { source: target, target: source, merged: target }[outcome as string];
+    if (loser) this.decided.push({ namespace: conflict.namespace, id: idOf(loser) });
   }
 
   holdsDeadLetterOf(change: UserChange): boolean {

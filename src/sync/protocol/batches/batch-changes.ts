@@ -4,7 +4,7 @@ import { knows, knowsWithRanges } from '../../../versions/internal.ts';
 import type { VersionBatch } from '../formats/messages.ts';
 import type { SyncMetadata } from '../metadata/sync-metadata.ts';
 import { inferDeletions, isAbsence } from '../scans/infer-deletions.ts';
-import { knownIn, knownInRanges } from './site-knowledge.ts';
+import { forgottenIn, forgottenInRanges } from './forgotten.ts';
 
 /** Returns the batch's `valid` versions, and the deletions that its page implies. */
 export function changesIn(
@@ -33,9 +33,9 @@ function withoutDeletedInRanges(
   namespace: string,
   versions: readonly Version[],
 ): readonly Version[] {
-  const ranges = knownInRanges(metadata, namespace);
+  const ranges = forgottenInRanges(metadata, namespace);
   if (ranges.length === 0) return versions;
-  const known = knownIn(metadata, namespace);
+  const known = forgottenIn(metadata, namespace);
   return versions.filter((version) => {
     if (version.namespace !== namespace || knows(known, version)) return true;
     if (!knowsWithRanges(known, ranges, version)) return true;

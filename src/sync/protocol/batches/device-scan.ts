@@ -1,10 +1,9 @@
 // What a device sends while its hub scans its keys. The device may be revoked before the scan ends,
 // so each batch must prove the writes in it: a tombstone stays until knowledge covers its context.
 import type { Version } from '../../../versions/index.ts';
-import { type Knowledge, rangeUpTo } from '../../../versions/internal.ts';
+import { type Knowledge, ownVector, rangeUpTo } from '../../../versions/internal.ts';
 import { type Checkpoint, isWholeCopy } from '../formats/checkpoint.ts';
 import type { SyncMetadata } from '../metadata/sync-metadata.ts';
-import { ownVector } from './site-knowledge.ts';
 
 /** True if the receiver has every write to this key up to the checkpoint's cursor. */
 export function hasCopied(checkpoint: Checkpoint, { key, namespace }: Version): boolean {

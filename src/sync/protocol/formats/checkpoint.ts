@@ -19,6 +19,11 @@ export interface Scan {
   readonly afterKey: string;
 }
 
+/** The progress through the conflict records that were written after the revision `since`. */
+export interface LoserScan extends Scan {
+  readonly since: number;
+}
+
 export interface Checkpoint {
   readonly cursor: LogCursor;
   /**
@@ -30,6 +35,8 @@ export interface Checkpoint {
    * Set during a scan. Later keys have not been copied, except for changes that the cursor passed.
    */
   readonly scan?: Scan | undefined;
+  /** Set during the first part of a scan. Release 0.8 drops it. */
+  readonly losers?: LoserScan | undefined;
   /** The scan follows a complete copy, and the cursor has skipped no transaction since. */
   readonly isRescan?: true | undefined;
   /** During a scan, unless release 0.6 has stored it. */
@@ -61,6 +68,8 @@ export function withRescan(checkpoint: Checkpoint): Checkpoint {
 export function isSameCheckpoint(a: Checkpoint | undefined, b: Checkpoint | undefined): boolean {
   if (a === undefined || b === undefined) return a === b;
   const isSame = isSameCursor(a.cursor, b.cursor) && isSameScan(a.scan, b.scan);
+  // A member of release 0.8 answers a checkpoint without its `losers`.
+  if (a.losers && b.losers && !isSameScan(a.losers, b.losers)) return false;
   return isSame && isSameSet(a.namespaces, b.namespaces);
 }
 

@@ -40,8 +40,6 @@ export interface SyncPeerRecord extends HashedVector, CheckpointBasis {
   readonly origin?: BatchOrigin;
   /** Set if the peer is this site's hub. See `VersionBatch.readOnly`. */
   readonly readOnly?: readonly string[];
-  /** The peer's wall clock at the end of a copy. It is kept while that peer has dead letters. */
-  readonly copiedAt?: number;
 }
 
 /** The checkpoint to continue from under the circumstances `now`. */

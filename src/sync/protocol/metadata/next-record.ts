@@ -1,13 +1,11 @@
 // The record that a site stores with a batch from a peer.
-import { isWholeCopy } from '../formats/checkpoint.ts';
 import { type HashedVector, joinHashedVectors } from '../formats/hashed-vector.ts';
-import type { SiteHeader, VersionBatch } from '../formats/messages.ts';
+import type { VersionBatch } from '../formats/messages.ts';
 import { addToCursorHistory, type SyncPeerRecord } from '../formats/peer-record.ts';
 import type { SyncMetadata } from './sync-metadata.ts';
 
 interface RecordedPeer {
   readonly site: string;
-  readonly header: SiteHeader | undefined;
   readonly committed: { readonly record: SyncPeerRecord; readonly revision: number } | undefined;
 }
 
@@ -30,8 +28,6 @@ export function nextRecord(
     head === undefined
       ? after === next && last
       : { site, revision: Math.max(head, last?.revision ?? 0), since };
-  const hasDeadLetters = metadata.deadLetters.countFrom(peer.site) > 0;
-  const copiedAt = isWholeCopy(after) ? hasDeadLetters && before?.copiedAt : peer.header?.wallMs;
   return {
     checkpoint: next,
     ...joinHashedVectors(earlier, { versionVector, historyHashes }),
@@ -40,6 +36,5 @@ export function nextRecord(
     cursorHistory: addToCursorHistory(before?.cursorHistory ?? [], next.cursor),
     ...(origin && { origin }),
     ...(readOnly && { readOnly }),
-    ...(copiedAt && { copiedAt }),
   };
 }

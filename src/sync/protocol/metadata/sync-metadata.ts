@@ -1,6 +1,6 @@
 // Reads the replication metadata in the namespace `.sync`: peer records and dead letters. From
 // these it derives the site's version vector, either now or as of an earlier revision.
-import type { SiteId, SiteLog, Vector } from '../../../versions/index.ts';
+import type { SiteId, SiteLog, Vector, Version } from '../../../versions/index.ts';
 import { DeadLetterIndex } from '../dead-letters/dead-letter-index.ts';
 import { applyForks, beforeForks, forksAt, forksIn } from '../fallback/forks.ts';
 import { isSameName, isSameSet } from '../formats/checkpoint.ts';
@@ -20,6 +20,14 @@ interface PresentVector extends Pick<SiteLog, 'revision' | 'site'> {
   readonly forks: readonly SiteId[];
 }
 
+/** Knows how conflict records are stored. */
+export interface LoserReader {
+  /** The namespace with the records about a namespace. */
+  recordsOf(namespace: string): string;
+  /** Undefined if the record has no loser, or has come through the site with this name. */
+  toSend(stored: Version, peer?: string): Version | undefined;
+}
+
 export class SyncMetadata {
   readonly log: SiteLog;
   /** The namespaces that this site replicates, sorted. */
@@ -29,10 +37,17 @@ export class SyncMetadata {
   readonly changes: ChangeIndex;
   /** See `SiteHeader.isLeaf`. */
   readonly isLeaf: () => boolean;
+  readonly losers: LoserReader | undefined;
   readonly #records: PeerRecords;
   #last: PresentVector | undefined;
 
-  constructor(log: SiteLog, namespaces: readonly string[], isLeaf: () => boolean = () => false) {
+  constructor(
+    log: SiteLog,
+    namespaces: readonly string[],
+    isLeaf: () => boolean = () => false,
+    losers?: LoserReader,
+  ) {
+    this.losers = losers;
     this.log = log;
     this.isLeaf = isLeaf;
     this.changes = new ChangeIndex(log);

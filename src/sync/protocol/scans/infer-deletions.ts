@@ -15,7 +15,7 @@ const NO_TIME = '0000000000000000';
 
 /**
  * Returns a deletion for each local key that is missing from the batch's page, provided that the
- * sender's version vector covers the key's whole causal context.
+ * sender has forgotten the key's write.
  */
 export function inferDeletions(
   { next, page, versions }: VersionBatch,

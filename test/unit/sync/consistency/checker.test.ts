@@ -2,7 +2,7 @@ import { CoxswainError } from 'coxswain';
 import { ConsistencyChecker, PullStrategy, SyncEngine } from 'coxswain/sync';
 import { afterEach, describe, expect, it } from 'vitest';
 import { Forgetful } from '../../../support/sync/forgetful.ts';
-import { SyncWorld } from '../../../support/sync/sync-world.ts';
+import { HOLDS_EARLY_VERSIONS, SyncWorld } from '../../../support/sync/sync-world.ts';
 
 let world = new SyncWorld();
 let checkers = [];
@@ -126,7 +126,7 @@ describe('a check', () => {
   });
 
   it('says that a key is missing because it waits as a dead letter', async () => {
-    const { check, eu, us } = await start();
+    const { check, eu, us } = await start(HOLDS_EARLY_VERSIONS);
     await world.agree();
     eu.skewMs = 600_000;
     await eu.keys().set('early', 1);

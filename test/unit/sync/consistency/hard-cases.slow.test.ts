@@ -83,7 +83,7 @@ it('a check finds an extra key although the own sketch begins again meanwhile', 
 });
 
 it('sites with different namespaces distinguish a purged tombstone from a lost key', async () => {
-  const { check, eu, lose, world, write } = await lossyPair({
+  const { check, eu, lose, write } = await lossyPair({
     checker: { repair: 'resolve' },
     eu: { namespaces: ['shop', 'more'], settings: { keepRevisions: 5 } },
   });
@@ -91,7 +91,8 @@ it('sites with different namespaces distinguish a purged tombstone from a lost k
   await lose(['gone'], { deletes: true });
   await lose(['lost']);
   for (const key of keysNamed('other', 10)) await write([key]);
-  await world.clock.until(() => eu.latest('gone') === undefined, 300_000, 1000);
+  await eu.purgeTombstones();
+  expect(eu.latest('gone')).toBeUndefined();
   expect(await check()).toMatchObject({
     extra: [{ key: 'gone', wasDeleted: 'unknown' }],
     missing: [{ key: 'lost', wasDeleted: 'no' }],

@@ -181,20 +181,6 @@ describe('a version', () => {
     return { dot, ctx: { [dot.site]: dot.revision }, hlc: '0000000000000001' };
   }
 
-  test('from a clock that is far ahead waits, and is applied when it is due', async () => {
-    eu.skewMs = 100_000;
-    await eu.keys().set('early', 1);
-    eu.skewMs = 0;
-    await eu.keys().set('right', 1);
-    await world.clock.until(() => us.get('right') === 1);
-    expect([us.get('early'), us.status().deadLetters]).toEqual([undefined, 1]);
-    await world.clock.advance(30_000);
-    expect(us.get('early')).toBeUndefined();
-    await world.clock.advance(15_000);
-    expect([us.get('early'), us.status().deadLetters]).toEqual([1, 0]);
-    await expectToGoOn();
-  });
-
   test('that was early and has a wrong checksum is still kept when its time comes', async () => {
     change('bad', () => ({ checksum: '0123456789abcdef' }));
     eu.skewMs = 100_000;
@@ -205,15 +191,5 @@ describe('a version', () => {
     const { revision } = us.machine;
     await world.clock.advance(60_000);
     expect(us.machine.revision, 'nothing is written about it again').toBe(revision);
-  });
-
-  test('that waits is replaced by a newer one that can be applied', async () => {
-    eu.skewMs = 100_000;
-    await eu.keys().set('a', 'early');
-    await world.clock.until(() => us.status().deadLetters === 1);
-    eu.skewMs = 0;
-    await eu.keys().set('a', 'right');
-    await world.clock.advance(120_000);
-    expect([us.get('a'), us.status().deadLetters]).toEqual(['right', 0]);
   });
 });

@@ -1,7 +1,7 @@
 // The limits on what one peer may cost a site: dead letters, tombstones and bandwidth.
 import { CoxswainError } from 'coxswain';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { SyncWorld } from '../../../support/sync/sync-world.ts';
+import { HOLDS_EARLY_VERSIONS, SyncWorld } from '../../../support/sync/sync-world.ts';
 
 let world: SyncWorld;
 beforeEach(() => {
@@ -24,6 +24,7 @@ describe.each(['pulls', 'is pushed to'])('a site that %s', (way) => {
   }
 
   test('stops at maxDeadLetters, says why, and applies everything once there is room', async () => {
+    Object.assign(world, HOLDS_EARLY_VERSIONS);
     const { asking, eu, us } = await start({ engine: { maxDeadLetters: 2 } });
     eu.skewMs = 900_000;
     for (const key of ['a', 'b']) await eu.keys().set(key, 1);
@@ -37,6 +38,7 @@ describe.each(['pulls', 'is pushed to'])('a site that %s', (way) => {
   });
 
   test('still applies good versions and replaces dead letters at maxDeadLetters', async () => {
+    Object.assign(world, HOLDS_EARLY_VERSIONS);
     const { eu, us } = await start({ engine: { maxDeadLetters: 1 } });
     eu.skewMs = 900_000;
     await eu.keys().set('a', 1);
@@ -49,6 +51,7 @@ describe.each(['pulls', 'is pushed to'])('a site that %s', (way) => {
   });
 
   test('applies many due dead letters in a few commands', async () => {
+    Object.assign(world, HOLDS_EARLY_VERSIONS);
     let writes = 0;
     const proposer = (own) => ({
       ...own,
@@ -105,7 +108,7 @@ test('over maxTombstones the oldest deletions go, and their keys do not come bac
   expect(warnings).toMatchObject([
     { keepRevisions: 1 },
     { peer: 'us' },
-    { peers: ['us'], maxTombstones: 5 },
+    { peers: ['us'], kept: 5 },
   ]);
   world.lines.heal();
   await world.agree();
@@ -113,6 +116,7 @@ test('over maxTombstones the oldest deletions go, and their keys do not come bac
 });
 
 test('a site at maxDeadLetters never calls itself current, also if both sites call', async () => {
+  Object.assign(world, HOLDS_EARLY_VERSIONS);
   const eu = await world.site('eu', { peers: ['us'] });
   const us = await world.site('us', { peers: ['eu'], engine: { maxDeadLetters: 1 } });
   eu.skewMs = 900_000;
@@ -129,6 +133,7 @@ test('a site at maxDeadLetters never calls itself current, also if both sites ca
 });
 
 test('a site without a leader does not retry its due dead letters one by one', async () => {
+  Object.assign(world, HOLDS_EARLY_VERSIONS);
   const eu = await world.site('eu', { peers: ['us'] });
   const us = await world.site('us', { peers: ['eu'] });
   eu.skewMs = 70_000;

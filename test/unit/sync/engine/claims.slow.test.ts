@@ -102,9 +102,10 @@ describe('a device that has lost a grant', () => {
     );
     for (let round = 0; round < 6; round++) {
       for (let at = 0; at < 10; at++) await laptop.keys('south').set('job', at);
-      await world.value(compactHistory(laptop.keys().proposer));
       await pass(61_000);
+      await laptop.purgeTombstones();
     }
+    await pass(61_000);
     expect(laptop.latest('a', 'north')).toBeUndefined();
     await world.value(laptop.engine.close());
     const restarted = await open(laptop.machine);
@@ -336,17 +337,18 @@ describe('a checkpoint that has left the history', () => {
 });
 
 describe('a wrong clock', () => {
-  test.each([
-    [3_600_000, 'dead letters at hub keep the two sites different, because the clock of till was'],
-    [-3_600_000, 'dead letters at till keep the two sites different, because the clock of hub was'],
-  ])("is named in a device's reason and in the hub's list: %i ms", async (skewMs, reason) => {
+  test.each([3_600_000, -3_600_000])("is named in the hub's list: %i ms", async (skewMs) => {
     const { hub, openTill, pass } = await openHub();
     const till = await openTill();
     till.skewMs = skewMs;
     await till.keys().set('order', 1);
     await hub.keys('prices').set('tea', 1);
     await pass(30_000);
-    expect(till.status().reason).toContain(reason);
+    expect([till.status().state, hub.get('order'), till.get('tea', 'prices')]).toEqual([
+      'current',
+      1,
+      1,
+    ]);
     const [{ clockOffsetMs }] = await hub.engine.devices.list();
     expect(Math.round(clockOffsetMs / 1000)).toBe(skewMs / 1000);
   });
@@ -359,26 +361,11 @@ describe('a wrong clock', () => {
     const follower = eu.ids.find((id) => id !== eu.leader);
     const us = await world.site('us', { peers: [{ site: 'eu', addresses: [`eu/${follower}`] }] });
     await world.clock.advance(3000);
+    for (const id of eu.ids) vi.spyOn(eu.machine(id), 'versionInForce', 'get').mockReturnValue(17);
     us.skewMs = 3_600_000;
     await us.keys().set('order', 1);
     await world.clock.advance(2000);
     expect(us.status()).toMatchObject({ state: 'syncing', unsent: 0, held: 1 });
-  });
-
-  test('holds a deletion until the key is written and deleted again', async () => {
-    const { hub, openTill, pass } = await openHub();
-    const till = await openTill();
-    await till.keys().set('order', 1);
-    await pass();
-    till.skewMs = 3_600_000;
-    await till.keys().delete('order');
-    await pass();
-    expect(hub.get('order')).toBe(1);
-    till.skewMs = 0;
-    await till.keys().set('order', null);
-    await till.keys().delete('order');
-    await pass(30_000);
-    expect([hub.get('order'), till.status().state]).toEqual([undefined, 'current']);
   });
 });
 

@@ -1,12 +1,16 @@
 // Listing, retrying and dropping the versions that a site could not apply.
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type EngineSite, SyncWorld } from '../../../support/sync/sync-world.ts';
+import {
+  type EngineSite,
+  HOLDS_EARLY_VERSIONS,
+  SyncWorld,
+} from '../../../support/sync/sync-world.ts';
 
 let world: SyncWorld;
 let eu: EngineSite;
 let us: EngineSite;
 beforeEach(async () => {
-  world = new SyncWorld();
+  world = new SyncWorld(HOLDS_EARLY_VERSIONS);
   eu = await world.site('eu', { peers: ['us'] });
   us = await world.site('us', { peers: ['eu'] });
   await eu.keys().set('a', 'old');
@@ -88,7 +92,7 @@ test('a dead letter cannot be dropped if its key never existed here', async () =
 test('a dead letter in a namespace that is not replicated waits until it is again', async () => {
   const both = { namespaces: ['shop', 'more'] };
   await world.close();
-  world = new SyncWorld();
+  world = new SyncWorld(HOLDS_EARLY_VERSIONS);
   eu = await world.site('eu', { peers: ['us'], ...both });
   us = await world.site('us', { peers: ['eu'], ...both });
   eu.skewMs = 600_000;

@@ -42,8 +42,7 @@ test("a device's key expires everywhere after its grant was narrowed", async () 
   expect(till.status().state).toBe('current');
   await pass(70_000);
   for (const site of [hub, till]) {
-    await site.proposer.propose({ type: 'compact', revision: site.machine.revision });
-    await pass(70_000);
+    await site.purgeTombstones();
     expect(site.latest('session')).toBeUndefined();
   }
 });

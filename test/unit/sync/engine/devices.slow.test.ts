@@ -4,6 +4,7 @@ import { expect, test, vi } from 'vitest';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
 import { MessageCodec } from '../../../../src/sync/codec/message-codec.ts';
 import { GRANTS, NAMESPACES, openHub } from '../../../support/sync/open-hub.ts';
+import { HOLDS_EARLY_VERSIONS } from '../../../support/sync/sync-world.ts';
 
 test('a discarded write deletes nothing once the grant is widened', async () => {
   const { hub, openTill, pass, world } = await openHub();
@@ -50,7 +51,7 @@ test('an order outside all grants counts as unsent, and prevents a last sync', a
 });
 
 test('a write that is dated ahead stays held once its device is revoked', async () => {
-  const { hub, openTill, pass } = await openHub();
+  const { hub, openTill, pass } = await openHub(HOLDS_EARLY_VERSIONS);
   const till = await openTill();
   till.skewMs = hub.machine.settings.maxClockAheadMs + 10_000;
   await till.keys().set('later', 1);
@@ -172,22 +173,6 @@ test.each([0, 6])(
   },
 );
 
-test("compacting removes the name of a device's deleted key at once", async () => {
-  const { hub, openTill, pass } = await openHub();
-  const till = await openTill();
-  await till.keys().set('ann', 1);
-  await pass();
-  await hub.keys().delete('ann');
-  await pass(70_000);
-  const machines = [hub.machine, await hub.image()];
-  const { machineVersion, term } = hub;
-  for (const machine of machines) {
-    const context = { index: 0, term, timeMs: 0, machineVersion, random: () => 0 };
-    machine.apply({ type: 'compact', revision: machine.revision }, context);
-    expect(machine.siteLog.latest('shop', 'ann')).toBeUndefined();
-  }
-});
-
 test('a hub warns once of a missing grant', async () => {
   const { hub, openTill, pass, warnings, world } = await openHub();
   const count = (text) => warnings.filter((each) => each.includes(text)).length;
@@ -205,7 +190,11 @@ test('a key that a device has only as a dead letter does not count as deleted', 
   await hub.keys().set('order', 1);
   const image = await hub.image();
   await hub.keys().set('order', 2);
-  const till = await world.unstarted('till', { namespaces: NAMESPACES, peers: ['hub'] });
+  const till = await world.unstarted('till', {
+    namespaces: NAMESPACES,
+    peers: ['hub'],
+    ...HOLDS_EARLY_VERSIONS,
+  });
   till.skewMs = -86_400_000;
   await world.value(till.engine.start());
   await pass();
@@ -239,7 +228,7 @@ test('a restored hub gets its orders back, and its lost prices stay on the devic
 });
 
 test('the status shows the first copy, and survives a start without a network', async () => {
-  const { hub, openTill, pass, world } = await openHub();
+  const { hub, openTill, pass, world } = await openHub(HOLDS_EARLY_VERSIONS);
   for (const key of 'abcde') await hub.keys('prices').set(key, 1);
   const strategies = [new PushStrategy(), new PullStrategy({ batchSize: 2 })];
   const till = await world.unstarted('till', {
@@ -267,19 +256,6 @@ test('the status shows the first copy, and survives a start without a network', 
     lastSyncedAt,
     clockOffsetMs,
   });
-});
-
-test('a device whose clock is behind is complete only once it has the keys', async () => {
-  const { hub, pass, world } = await openHub();
-  await hub.keys('prices').set('tea', 3);
-  const till = await world.unstarted('till', { namespaces: NAMESPACES, peers: ['hub'] });
-  till.skewMs = -7_200_000;
-  await world.value(till.engine.start());
-  await pass();
-  expect(till.status()).toMatchObject({ isComplete: false, deadLetters: 1 });
-  till.skewMs = 0;
-  await pass();
-  expect([till.status().isComplete, till.get('tea', 'prices')]).toEqual([true, 3]);
 });
 
 test('a device cannot invent the history of one that has yet to call', async () => {

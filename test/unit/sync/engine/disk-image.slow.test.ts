@@ -17,7 +17,6 @@ async function setUpIn(mode, others = ['eu'], { isMirrored = false, isHub = isMi
   }
   const own = others.map((site) => ({
     site,
-    expiryMs: 60_000,
     ...(!isHub && { addresses: [site] }),
   }));
   const epochs = [];
@@ -140,6 +139,7 @@ describe.each(TERM_MODES)('$mode', (mode) => {
     await scene.edit();
     await scene.write(2 * KEEP);
     await scene.pass();
+    await scene.us.purgeTombstones();
     expect(scene.us.latest('deleted')).toBeUndefined();
     await scene.expectEverywhere({});
     expect(scene.epochs).toEqual(expected.epochs);

@@ -1,14 +1,14 @@
 // Previews of the next batch from a peer.
 import { afterEach, expect, test } from 'vitest';
-import { SyncWorld } from '../../../support/sync/sync-world.ts';
+import { HOLDS_EARLY_VERSIONS, SyncWorld } from '../../../support/sync/sync-world.ts';
 
 let world: SyncWorld;
 afterEach(async () => {
   expect(await world.close(), 'timers that are left after every engine was closed').toBe(0);
 });
 
-async function start() {
-  world = new SyncWorld();
+async function start(mode) {
+  world = new SyncWorld(mode);
   const eu = await world.site('eu', { peers: [{ site: 'us' }] });
   const us = await world.site('us', { peers: ['eu'] });
   await eu.keys().set('both', 0);
@@ -55,7 +55,7 @@ test('a dry run of a peer without an address is refused', async () => {
 });
 
 test('a dry run shows a version that would become a dead letter, and stores none', async () => {
-  const { eu, us } = await start();
+  const { eu, us } = await start(HOLDS_EARLY_VERSIONS);
   eu.skewMs = 100_000;
   await eu.keys().set('early', 1);
   const { changes } = await world.value(us.engine.dryRun('eu'));

@@ -3,7 +3,12 @@ import { ConflictDetector, resolvers } from 'coxswain/conflicts';
 import { proposeWrites } from 'coxswain/kv';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { limited } from '../../../support/sync/limited.ts';
-import { type EngineSite, type SiteOptions, SyncWorld } from '../../../support/sync/sync-world.ts';
+import {
+  type EngineSite,
+  HOLDS_EARLY_VERSIONS,
+  type SiteOptions,
+  SyncWorld,
+} from '../../../support/sync/sync-world.ts';
 
 let world: SyncWorld;
 beforeEach(() => {
@@ -67,6 +72,7 @@ test('a version for which the detector throws waits alone, and is tried again', 
 });
 
 test('long and deep dead letters wait', async () => {
+  Object.assign(world, HOLDS_EARLY_VERSIONS);
   const { eu, us } = await pair({ proposer: limited({ bytes: 20_000 }) });
   const deep = Array.from({ length: 1000 }).reduce((inner) => [inner], 1);
   eu.skewMs = 120_000;
@@ -84,6 +90,7 @@ test('long and deep dead letters wait', async () => {
 });
 
 test('a dead letter is not replaced by a version of another key that begins alike', async () => {
+  Object.assign(world, HOLDS_EARLY_VERSIONS);
   const { eu, us } = await pair();
   eu.skewMs = 120_000;
   for (const last of 'ab') {
@@ -95,6 +102,7 @@ test('a dead letter is not replaced by a version of another key that begins alik
 });
 
 test('an exchange with a healthy peer reads none of the dead letters of another', async () => {
+  Object.assign(world, HOLDS_EARLY_VERSIONS);
   const eu = await world.site('eu', { peers: ['us', 'fast'] });
   const us = await world.site('us', { peers: ['eu'] });
   const fast = await world.site('fast', { peers: ['eu'] });

@@ -1,7 +1,11 @@
 // Resolved conflicts give way to new ones, however a version arrives. Open ones never do.
 import { resolvers } from 'coxswain/conflicts';
 import { afterEach, expect, test, vi } from 'vitest';
-import { type EngineSite, SyncWorld } from '../../../support/sync/sync-world.ts';
+import {
+  type EngineSite,
+  HOLDS_EARLY_VERSIONS,
+  SyncWorld,
+} from '../../../support/sync/sync-world.ts';
 
 let world: SyncWorld;
 let eu: EngineSite;
@@ -12,7 +16,7 @@ afterEach(async () => {
 
 /** `us` has room for three conflicts. Versions only move when a task pulls them. */
 async function start(resolver = resolvers.acceptSource()) {
-  world = new SyncWorld();
+  world = new SyncWorld(HOLDS_EARLY_VERSIONS);
   const peer = (site: string) => ({ site, addresses: [site], strategies: [] });
   eu = await world.site('eu', { peers: [peer('us')] });
   us = await world.site('us', { peers: [peer('eu')], receiver: { maxConflicts: 3, resolver } });

@@ -8,7 +8,7 @@ async function pair(ofOffice = {}, ofTill = {}) {
   onTestFinished(async () => void (await world.close()));
   const office = await world.site('office', {
     namespaces: ['other', 'shop'],
-    peers: [{ site: 'till', expiryMs: 60_000 }],
+    peers: [{ site: 'till' }],
     settings: { keepRevisions: 20 },
     ...ofOffice,
   });
@@ -24,7 +24,7 @@ test('a peer that returns late loses its key whose tombstone was purged', async 
   await till.keys().set('offline', 1);
   await office.keys().delete('order');
   for (let count = 0; count < 30; count++) await office.keys().set('filler', count);
-  await pass(130_000);
+  await office.purgeTombstones();
   expect(office.latest('order')).toBeUndefined();
   till.engine.resume();
   await pass();

@@ -1,11 +1,10 @@
 // A peer without addresses calls a cluster through a balancer, and so moves between the members.
 import { PushStrategy } from 'coxswain/sync';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { SiteCluster } from '../../../support/sync/site-cluster.ts';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
 const MINUTE = 60_000;
-const DAY = 86_400_000;
 
 async function open(options = {}, atTill = {}) {
   const world = new SyncWorld();
@@ -102,48 +101,6 @@ test('an outage that ends at another member does not delay the next report', asy
   lines.cut('till');
   await clock.advance(3 * MINUTE);
   expect(events.filter((each) => each === `lost at ${other}`)).toHaveLength(2);
-});
-
-describe('a peer that calls only a follower, and then misses a deletion', () => {
-  async function leaveAfter(minutes: number, expiryMs = 10 * MINUTE) {
-    const all = await open({ expiryMs });
-    const { clock, hub, lines, world } = all;
-    await world.value(hub.keys(hub.leader).set('order', 1));
-    await clock.advance(minutes * MINUTE);
-    lines.cut('till');
-    await clock.advance(MINUTE);
-    await world.value(hub.keys(hub.leader).delete('order'));
-    const hasTombstoneAfter = async (more: number) => {
-      await clock.advance((more - 1) * MINUTE);
-      await world.value(hub.keys(hub.leader).set('filler', clock.now()));
-      const { revision } = hub.machine(hub.leader);
-      await world.value(hub.node(hub.leader).propose({ type: 'compact', revision }));
-      await clock.advance(MINUTE);
-      return hub.machine(hub.leader).siteLog.latest('shop', 'order') !== undefined;
-    };
-    return { ...all, hasTombstoneAfter };
-  }
-
-  test('expires by its own silence, also after an election', async () => {
-    const { hasTombstoneAfter, hub, other, world } = await leaveAfter(9);
-    expect(await hasTombstoneAfter(8)).toBe(true);
-    await world.value(hub.node(hub.leader).transferLeadership(other));
-    expect(await hasTombstoneAfter(5)).toBe(false);
-  });
-
-  test('does not expire because the cluster has shrunk to its leader', async () => {
-    const { hasTombstoneAfter, hub } = await leaveAfter(9);
-    const node = hub.node(hub.leader);
-    const status = node.status();
-    vi.spyOn(node, 'status').mockReturnValue({ ...status, voters: [status.voters[0]] });
-    expect(await hasTombstoneAfter(3)).toBe(true);
-  });
-
-  test("does not expire by that follower's wrong clock", async () => {
-    const { hasTombstoneAfter, hub, other } = await leaveAfter(1, 30 * DAY);
-    hub.skewsMs.set(other, -40 * DAY);
-    expect(await hasTombstoneAfter(5)).toBe(true);
-  });
 });
 
 test('the time that a pushing peer has spent elsewhere is not taken for its interval', async () => {

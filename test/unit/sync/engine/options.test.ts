@@ -65,7 +65,7 @@ describe('a SyncEngine refuses', () => {
     ['an empty address', { peers: [{ ...peer, addresses: [''] }] }, 'addresses'],
     ['an unknown option of a peer', { peers: [{ ...peer, address: 'http://us' }] }, "'address'"],
     ['a strategy that is none', { peers: [{ ...peer, strategies: ['push'] }] }, 'strategies'],
-    ['an expiry of 0', { peers: [{ ...peer, expiryMs: 0 }] }, 'expiryMs'],
+    ['an expiry', { peers: [{ ...peer, expiryMs: 60_000 }] }, 'Remove this option'],
   ])('%s, and names it', (_what, changes, named) => {
     expect(refusalOf(() => new SyncEngine({ ...right, ...changes }))).toContain(named);
   });

@@ -15,8 +15,7 @@ function compact(site) {
 }
 
 test('a scan that finds no change still keeps a deleted key from coming back', async () => {
-  const peers = ['eu', 'ap'].map((site) => ({ site, addresses: [site], expiryMs: MINUTE }));
-  const us = await world.site('us', { peers });
+  const us = await world.site('us', { peers: ['eu', 'ap'] });
   const eu = await world.site('eu', { peers: ['us', 'ap'] });
   const ap = await world.site('ap', { peers: ['us', 'eu'] });
   const passWithout = (...names) => {
@@ -30,7 +29,7 @@ test('a scan that finds no change still keeps a deleted key from coming back', a
   await passWithout('eu');
   await passWithout('eu', 'ap');
   await us.keys().delete('closed');
-  await compact(us);
+  await us.purgeTombstones();
   await passWithout('eu', 'ap');
   expect(us.latest('closed')).toBeUndefined();
   await passWithout('ap');

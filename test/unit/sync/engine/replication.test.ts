@@ -2,15 +2,15 @@
 import { proposeWrites } from 'coxswain/kv';
 import { PullStrategy } from 'coxswain/sync';
 import { afterEach, expect, test } from 'vitest';
-import { SyncWorld } from '../../../support/sync/sync-world.ts';
+import { HOLDS_EARLY_VERSIONS, SyncWorld } from '../../../support/sync/sync-world.ts';
 
 let world: SyncWorld;
 afterEach(async () => {
   expect(await world.close(), 'timers that are left after every engine was closed').toBe(0);
 });
 
-async function start() {
-  world = new SyncWorld();
+async function start(mode) {
+  world = new SyncWorld(mode);
   const eu = await world.site('eu', { peers: ['us'] });
   const us = await world.site('us', { peers: ['eu'] });
   return { eu, us };
@@ -99,7 +99,7 @@ test('a site that catches up in small batches shows only states that its peer ha
 });
 
 test('a later write overtakes a transaction that waits as dead letters', async () => {
-  const { eu, us } = await start();
+  const { eu, us } = await start(HOLDS_EARLY_VERSIONS);
   await world.agree();
   eu.skewMs = 120_000;
   await writeAll(eu, 'ab', 1);

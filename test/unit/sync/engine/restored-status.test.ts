@@ -45,13 +45,12 @@ describe.each(TERM_MODES)('a restored site, $mode', (mode) => {
     };
     await world.value(us.engine.start());
     await world.clock.advance(180_000);
-    expect(eu.get('shared')).toBe(1);
+    await us.engine.maintenance.forgetApplied();
+    expect([eu.get('shared'), us.latest('shared').deleted]).toEqual([1, true]);
     expect(us.status().sent).toBeLessThan(revision);
     world.lines.heal();
     await world.agree(eu, us);
     expect([eu.get('shared'), us.get('shared')]).toEqual([undefined, undefined]);
-    await world.clock.advance(180_000);
-    expect(us.latest('shared')).toBeUndefined();
   });
 });
 

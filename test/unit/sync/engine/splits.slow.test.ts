@@ -2,7 +2,7 @@
 import { CoxswainError, msgpack } from 'coxswain';
 import { ConflictStore, PullStrategy } from 'coxswain/sync';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { SyncWorld } from '../../../support/sync/sync-world.ts';
+import { HOLDS_EARLY_VERSIONS, SyncWorld } from '../../../support/sync/sync-world.ts';
 
 const DEFERRING = {
   name: 'person',
@@ -90,6 +90,7 @@ test('a decision about a conflict is refused if a split overtakes it', async () 
 });
 
 test('dead letters of two histories with one key and one revision are both applied', async () => {
+  Object.assign(world, HOLDS_EARLY_VERSIONS);
   const { clone, connect, eu, original } = await twoCopies();
   for (const copy of [clone, original]) {
     copy.skewMs = 100_000;

@@ -33,10 +33,7 @@ function whenHubHas(hub, key, act) {
 async function deleteAndPurge(pass, hub, ...others) {
   for (const key of keysAt(hub)) await hub.keys().delete(key);
   await pass(30_000);
-  for (const { machine, proposer } of [hub, ...others]) {
-    await proposer.propose({ type: 'compact', revision: machine.revision });
-  }
-  await pass(130_000);
+  for (const site of [hub, ...others]) await site.purgeTombstones();
 }
 
 test("its keys' tombstones are purged, and its return revives and loses nothing", async () => {

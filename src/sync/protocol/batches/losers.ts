@@ -1,0 +1,66 @@
+// Sends the records of conflicts that have a loser. A key's versions carry only the winner, so
+// without its record a write that has lost would exist at no other site.
+//
+// A record travels like a version: with its transaction, or before the first page of a scan. A hub
+// sends none to its devices.
+import { type SiteLog, siteNameOf, type Version } from '../../../versions/index.ts';
+import { BatchBudget } from '../formats/batch-budget.ts';
+import type { Checkpoint } from '../formats/checkpoint.ts';
+import type { BatchLimits, SiteHeader } from '../formats/messages.ts';
+import type { LoserReader, SyncMetadata } from '../metadata/sync-metadata.ts';
+
+/** The losers for one peer. */
+export class SentLosers {
+  readonly #log: SiteLog;
+  readonly #reader: LoserReader | undefined;
+  readonly #peer: string;
+  /** The namespaces of records, sorted. */
+  readonly #namespaces: readonly string[];
+
+  constructor(
+    { log, losers }: SyncMetadata,
+    { access, site, takesLosers }: SiteHeader,
+    shared: readonly string[],
+  ) {
+    const reader = takesLosers && access === undefined ? losers : undefined;
+    this.#log = log;
+    this.#reader = reader;
+    this.#peer = siteNameOf(site);
+    this.#namespaces = reader ? shared.map((each) => reader.recordsOf(each)).sort() : [];
+  }
+
+  /** What to send for a version in the log. Undefined unless it is a record that the peer needs. */
+  inLog(version: Version): Version | undefined {
+    const isRecord = this.#namespaces.includes(version.namespace);
+    return isRecord ? this.#reader?.toSend(version, this.#peer) : undefined;
+  }
+
+  /** Begins a scan of the records that were written after `since`, if there may be any. */
+  scanAfter(since: number): Pick<Checkpoint, 'losers'> {
+    const namespace = this.#namespaces.find((each) => this.#log.sizeOf?.(each) !== 0);
+    return namespace === undefined ? {} : { losers: { namespace, afterKey: '', since } };
+  }
+
+  /** Continues the checkpoint's scan of records, if it has one. */
+  read(
+    checkpoint: Checkpoint,
+    limits: BatchLimits,
+  ): { readonly versions: readonly Version[]; readonly next: Checkpoint } {
+    const { losers: scan, ...rest } = checkpoint;
+    if (scan === undefined) return { versions: [], next: checkpoint };
+    const budget = new BatchBudget(limits);
+    const versions: Version[] = [];
+    for (const namespace of this.#namespaces.filter((each) => each >= scan.namespace)) {
+      let afterKey = namespace === scan.namespace ? scan.afterKey : '';
+      for (const stored of this.#log.behind(namespace, afterKey)) {
+        const sent = stored.revision > scan.since ? this.#reader?.toSend(stored) : undefined;
+        if (sent && !budget.tryAdd([sent])) {
+          return { versions, next: { ...rest, losers: { ...scan, namespace, afterKey } } };
+        }
+        if (sent) versions.push(sent);
+        afterKey = stored.key;
+      }
+    }
+    return { versions, next: rest };
+  }
+}

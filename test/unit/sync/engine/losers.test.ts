@@ -1,0 +1,207 @@
+// A write that loses a conflict reaches the peers of the site that has decided it.
+import { ConflictStore, PullStrategy, PushStrategy } from 'coxswain/sync';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { loadChecksum } from '../../../../src/lib/checksum.ts';
+import { MessageCodec } from '../../../../src/sync/codec/message-codec.ts';
+import { conflictRecords } from '../../../../src/sync/conflict-records/stored-conflict.ts';
+import { openHub } from '../../../support/sync/open-hub.ts';
+import { SyncWorld } from '../../../support/sync/sync-world.ts';
+
+const codec = new MessageCodec(await loadChecksum());
+
+let world: SyncWorld;
+beforeEach(() => {
+  world = new SyncWorld({ hasTerms: true });
+});
+afterEach(async () => void (await world.close()));
+
+const onDemand = (site) => ({ site, addresses: [site], strategies: [] });
+const compact = ({ machine, proposer }) =>
+  proposer.propose({ type: 'compact', revision: machine.revision });
+
+function run({ engine }, direction, peer, on = world) {
+  return on.value(
+    engine.tasks.done(engine.tasks.start(peer, direction === 'both' ? {} : { direction }).id),
+  );
+}
+
+async function recordsAt({ proposer }) {
+  const records = [];
+  for await (const each of new ConflictStore({ proposer, namespace: 'shop' }).list())
+    records.push(each);
+  return records;
+}
+
+async function losersAt(site) {
+  return (await recordsAt(site)).map(({ conflict, outcome }) => {
+    return conflict[outcome === 'source' ? 'target' : 'source'].content;
+  });
+}
+
+/** The write of `loser` loses at its own site, before that site has sent anything. */
+async function loseAtHome(
+  loser,
+  winner,
+  { keys = ['k'], on = world, value = (text) => text } = {},
+) {
+  await run(loser, 'both', winner.name, on);
+  for (const site of [loser, winner]) {
+    for (const key of keys) await site.keys().set(key, value(`${site.name} ${key}`));
+    await on.clock.advance(10);
+  }
+  await run(loser, 'pull', winner.name, on);
+  expect(await losersAt(winner)).toEqual([]);
+}
+
+async function pair(ofEu = {}) {
+  const us = await world.site('us', { peers: [onDemand('eu')] });
+  return { us, eu: await world.site('eu', { peers: [onDemand('us')], ...ofEu }) };
+}
+
+test.each([
+  ['its log', async () => undefined],
+  ['a scan', compact],
+])('a site is current only once its peer has got the loser from %s', async (_, prepare) => {
+  const { eu, us } = await pair();
+  await loseAtHome(us, eu);
+  await prepare(us);
+  expect(us.status().state).toBe('syncing');
+  await run(us, 'push', 'eu');
+  expect(await recordsAt(eu)).toMatchObject([
+    { decidedIn: 'us', hasLoser: true, isSuperseded: true },
+  ]);
+  expect([await losersAt(eu), eu.get('k')]).toEqual([['us k'], 'eu k']);
+  await run(eu, 'both', 'us');
+  expect(await losersAt(us)).toEqual(['us k']);
+});
+
+test('a scan in small batches sends each loser, and a later scan none again', async () => {
+  const { eu, us } = await pair();
+  const keys = [...'abcde'];
+  await loseAtHome(us, eu, { keys });
+  const sent = [];
+  world.lines.onResponse = ({ bytes, to }) => {
+    if (to === 'us') sent.push(...(codec.decodeResponse(bytes).batch?.versions ?? []));
+    return bytes;
+  };
+  eu.engine.removePeer('us');
+  eu.engine.addPeer({ ...onDemand('us'), strategies: [new PullStrategy({ batchSize: 2 })] });
+  for (const round of [1, 2]) {
+    eu.engine.pause();
+    await world.clock.advance(1000);
+    await us.keys().set('round', round);
+    await compact(us);
+    eu.engine.resume();
+    await world.clock.until(() => eu.get('round') === round && eu.status().isComplete);
+  }
+  expect((await losersAt(eu)).sort()).toEqual(keys.map((key) => `us ${key}`));
+  expect(sent.filter(({ namespace }) => namespace === 'shop.conflicts')).toHaveLength(5);
+});
+
+test('each of several losers of one key arrives', async () => {
+  const { eu, us } = await pair();
+  await run(us, 'both', 'eu');
+  for (const round of [1, 2, 3]) {
+    for (const site of [us, eu]) {
+      await site.keys().set('k', `${site.name} ${round}`);
+      await world.clock.advance(10);
+    }
+    await run(us, 'pull', 'eu');
+  }
+  await run(us, 'push', 'eu');
+  expect((await losersAt(eu)).sort()).toEqual(['us 1', 'us 2', 'us 3']);
+});
+
+test('in a ring, every site has a conflict once, and all sites come to rest', async () => {
+  const names = ['ap', 'eu', 'sa', 'us'];
+  const sites = [];
+  for (const [at, name] of names.entries()) {
+    const site = await world.site(name, { peers: [names.at(at - 1), names[(at + 1) % 4]] });
+    sites.push(site);
+  }
+  await world.agree();
+  await Promise.all(sites.slice(0, 2).map((site) => site.keys().set('k', site.name)));
+  await world.agree();
+  await world.clock.advance(120_000);
+  const revisions = sites.map(({ machine }) => machine.revision);
+  for (const site of sites) expect(await losersAt(site)).toEqual(['ap']);
+  await world.clock.advance(120_000);
+  expect(sites.map(({ machine }) => machine.revision)).toEqual(revisions);
+});
+
+test('a record that was deleted does not come back with a scan', async () => {
+  const { eu, us } = await pair();
+  await loseAtHome(us, eu);
+  await run(us, 'push', 'eu');
+  await eu.keys('shop.conflicts').delete((await recordsAt(eu))[0].id);
+  const [stored] = us.machine.siteLog.behind('shop.conflicts', '');
+  expect((await eu.receivers[0].losers.plan([stored], {})).writes).toEqual([]);
+});
+
+test('the loser of a record that is longer than a value travels alone', async () => {
+  const { eu, us } = await pair();
+  const value = (text) => text.padEnd(3_000_000, '.');
+  await loseAtHome(us, eu, { value });
+  await run(us, 'push', 'eu');
+  const losers = await losersAt(eu);
+  expect([losers.length, losers[0] === value('us k')]).toEqual([1, true]);
+});
+
+test('the hub gets the losers of a device, and sends them to no other device', async () => {
+  const { hub, openTill, pass, world: on } = await openHub();
+  await hub.engine.devices.add('other', { grants: [{ may: 'read', namespaces: ['shop'] }] });
+  const other = await on.site('other', { peers: ['hub'] });
+  const till = await openTill({ peers: [onDemand('hub')] });
+  await loseAtHome(till, hub, { on });
+  till.engine.removePeer('hub');
+  till.engine.addPeer({ ...onDemand('hub'), strategies: [new PushStrategy()] });
+  await on.value(till.engine.waitFor('hub'));
+  expect(await losersAt(hub)).toEqual(['till k']);
+  await pass();
+  expect([other.get('k'), await losersAt(other)]).toEqual(['hub k', []]);
+});
+
+test('a loser in a namespace that has become read-only is sent with the next grant', async () => {
+  const { hub, openTill, pass, world: on } = await openHub();
+  const grant = (may) =>
+    hub.engine.devices.update('till', { grants: [{ may, namespaces: ['*'] }] });
+  const till = await openTill({ peers: [onDemand('hub')] });
+  await loseAtHome(till, hub, { on });
+  await grant('read');
+  till.engine.removePeer('hub');
+  till.engine.addPeer({ site: 'hub', addresses: ['hub'] });
+  await pass();
+  expect([await losersAt(hub), till.status().state]).toEqual([[], 'syncing']);
+  await grant('write');
+  await pass();
+  expect([await losersAt(hub), till.status().state]).toEqual([['till k'], 'current']);
+});
+
+test.each([
+  ['no record', () => Buffer.from('text')],
+  ['a side of another namespace', (record) => (record.conflict.source.namespace = 'prices')],
+  ['a malformed side', (record) => (record.conflict.target.stamp = 1)],
+  ['an open conflict', (record) => (record.outcome = 'deferred')],
+  ['a route that is no list', (record) => (record.via = 7)],
+])('a sent record with %s is not stored', async (_, damage) => {
+  const { eu, us } = await pair();
+  await loseAtHome(us, eu);
+  const [stored] = us.machine.siteLog.behind('shop.conflicts', '');
+  const plan = async (content) =>
+    (await eu.receivers[0].losers.plan([{ ...stored, content }], {})).writes;
+  expect(await plan(stored.content)).toHaveLength(1);
+  const record = conflictRecords().decode(stored.content);
+  const bytes = damage(record);
+  expect(await plan(Buffer.isBuffer(bytes) ? bytes : conflictRecords().encode(record))).toEqual([]);
+});
+
+test('a site of 0.8.0 is sent no record', async () => {
+  const { eu, us } = await pair();
+  await loseAtHome(us, eu);
+  world.lines.onRequest = ({ bytes }) => {
+    const request = codec.decodeRequest(bytes);
+    return codec.encode({ ...request, header: { ...request.header, takesLosers: undefined } });
+  };
+  await run(eu, 'pull', 'us');
+  expect([eu.latest('k').settled, await losersAt(eu)]).toEqual([true, []]);
+});
