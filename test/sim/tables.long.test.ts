@@ -55,6 +55,8 @@ async function judge(change: Change, plan = PLAN): Promise<string | undefined> {
   const library: Library = {
     ...databases,
     syncTables: async (options) => {
+      // After a cutover, the judge tries this option, and expects the start itself to fail.
+      if (options.deletes !== undefined) return databases.syncTables(options);
       const sync = await databases.syncTables({ ...options, start: false });
       await change(sync, options);
       void sync.run({ signal: new AbortController().signal });
@@ -89,7 +91,8 @@ describe.skipIf(!workshop.canRun(PLAN))('the judge of tables', () => {
       const from = options.from as databases.SqliteDatabase;
       const ids = () => from.transact('read', (file) => file.select('select id from items'));
       const rejected = async () => ids().map(([id]) => ({ table: 'items', key: { id: `${id}` } }));
-      Object.assign(sync, { rejected }, idle(sync, options));
+      const error = Object.assign(new Error('rows are rejected'), { code: 'ERR_INCOMPLETE' });
+      Object.assign(idle(sync, options), { rejected, caughtUp: () => Promise.reject(error) });
     };
     expect(await judge(rejectAll)).toBe('valid row rejected');
   });
@@ -117,13 +120,23 @@ describe.skipIf(!workshop.canRun(PLAN))('the judge of tables', () => {
     const unnumbered = 'drop table items; create table items (id int primary key not null, entry)';
     const loseNumbering: Change = (sync, { to }) => {
       const file = to as databases.SqliteDatabase;
-      const cutOver = async () => file.transact('write', (each) => each.execute(unnumbered)) ?? {};
+      const real = sync.cutOver.bind(sync);
+      const cutOver = (options) =>
+        real(options).finally(() => file.transact('write', (each) => each.execute(unnumbered)));
       Object.assign(sync, { cutOver });
     };
     expect([await judge(() => undefined, plan), await judge(loseNumbering, plan)]).toEqual([
       undefined,
       'application fails',
     ]);
+  });
+
+  it('notices a cutover that lets the stream start again', async () => {
+    const rehearse: Change = (sync) => {
+      const real = sync.cutOver.bind(sync);
+      Object.assign(sync, { cutOver: () => real({ dryRun: true }) });
+    };
+    expect(await judge(rehearse, { ...PLAN, steps: [step('cut over')] })).toBe('rows destroyed');
   });
 
   it('notices a copy that chases new rows', async () => {

@@ -3,7 +3,7 @@
 // It appends rows whenever the library turns to the source, so it is faster than any scan on any
 // machine. For the same reason, progress is judged by the number of those calls, not by time.
 import { Application } from './application.ts';
-import { fieldOf } from './database.ts';
+import { fieldOf, messageOf } from './database.ts';
 import { Dice } from './dice.ts';
 import type { Step, Table } from './plan.ts';
 import type { Stream } from './stream.ts';
@@ -13,7 +13,7 @@ import { Broken, type World } from './world.ts';
 const MAX_WRITES = 1500;
 /** Other steps write smaller ids, and a few that are far larger. */
 const FIRST_ID = 1_000_000;
-const SCANS = ['copy', 'verify', 'cutOver'] as const;
+const SCANS = ['copy', 'verify', 'cutOver', 'dry run'] as const;
 
 export class SteadyWriter {
   readonly #world: World;
@@ -75,6 +75,12 @@ export class SteadyWriter {
       const isRefused =
         code === 'ERR_CUT_OVER' || code === 'ERR_DATABASE' || code === 'ERR_TIMEOUT';
       if (!isRefused) throw new Broken('wrong verdict', 'cutOver under steady writes');
+    } else if (scan === 'dry run') {
+      const outcome = await stream.call(scan, (sync) =>
+        sync.cutOver({ dryRun: true }).catch(messageOf),
+      );
+      if (/being written|differs/.test(String(outcome)))
+        throw new Broken('wrong verdict', `${outcome}`);
     } else await stream.call(scan, (sync) => sync.copy());
     const due = this.#committed;
     await stream.catchUp();
