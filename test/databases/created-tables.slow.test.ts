@@ -83,6 +83,14 @@ describe.each(KINDS.filter((kind) => has(kind)))('in %s', (kind) => {
     expect(await namesOf(sync)).toEqual(kind === 'sqlite' ? [key.name] : []);
   });
 
+  test('the default and the unique key of a converted column are only findings', async () => {
+    const [from, to] = [await open(kind, SHOP), await open(kind)];
+    const convert = { code: () => '0', credit: () => '0', title: 'asIs' };
+    const sync = await streams.start(from, to, 'all', { ...created, convert });
+    const names = ['default:users.credit', expect.stringMatching(/^index:users\./)];
+    expect(await namesOf(sync)).toEqual(names);
+  });
+
   test('a dropped index stays dropped, and is a finding for every later stream', async () => {
     const [from, to] = [await open(kind, SHOP), await open(kind)];
     await (await streams.start(from, to, 'all', created)).close();

@@ -1,5 +1,6 @@
 // Finds what a created table lacks of its source's design, and writes the statement for each gap.
 // A gap is certain only if that statement is known to mean the same as the source's definition.
+import { type Converter, chooseConverter } from '../shared/converters.ts';
 import { hashText, list } from '../shared/sql-text.ts';
 import type { DialectName, SourceColumn, SourceTable, TableClause } from './schema.ts';
 import type {
@@ -81,15 +82,14 @@ function inTarget({ target }: TablePair, column: SourceColumn): ColumnDesign | u
   return named((one, other) => one === other) ?? named(isSame);
 }
 
-function converterOf({ from }: TablePair, { isKey, name }: SourceColumn): unknown {
-  const { convert } = from.mapping;
-  if (typeof convert === 'function') return isKey ? undefined : convert;
-  return convert !== undefined && Object.hasOwn(convert, name) ? convert[name] : undefined;
+function converterOf({ from }: TablePair, { isKey, name }: SourceColumn): Converter | undefined {
+  const { converter } = chooseConverter(from.mapping, name, isKey) ?? {};
+  return converter === 'asIs' ? undefined : converter;
 }
 
-/** A function may give different values the same result. */
+/** A function or a time zone may give different values the same result. */
 function mayMerge(pair: TablePair, columns: readonly SourceColumn[]): boolean {
-  return columns.some((column) => typeof converterOf(pair, column) === 'function');
+  return columns.some((column) => typeof (converterOf(pair, column) ?? '') !== 'string');
 }
 
 /** Only then does every constraint of the source hold in the target. */

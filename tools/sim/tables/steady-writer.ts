@@ -13,7 +13,7 @@ import { Broken, type World } from './world.ts';
 const MAX_WRITES = 1500;
 /** Other steps write smaller ids, and a few that are far larger. */
 const FIRST_ID = 1_000_000;
-const SCANS = ['copy', 'verify', 'cutOver', 'dry run'] as const;
+const SCANS = ['copy', 'dry run', 'verify', 'cutOver'] as const;
 
 export class SteadyWriter {
   readonly #world: World;
