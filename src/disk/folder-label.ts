@@ -12,6 +12,8 @@ export interface FolderLabel {
   readonly name: string;
   /** The id of the cluster from whose data `recover` has made this directory. */
   readonly restoredFrom: string;
+  /** The restore has discarded later entries on purpose. */
+  readonly isPointInTime?: true;
 }
 
 /** Resolves with undefined if the folder has no label. Rejects with ERR_STORE_CORRUPT. */

@@ -13,7 +13,7 @@ import {
   withMethods,
 } from '../lib/check-arguments.ts';
 import type { RaftNode } from '../node/index.ts';
-import type { Devices } from '../sync/index.ts';
+import type { Devices, SyncEngine } from '../sync/index.ts';
 import type { Authenticator } from './access/authenticator.ts';
 import type { AccessToken } from './access/tokens.ts';
 import { parseHttpUrl } from './common/index.ts';
@@ -94,6 +94,7 @@ export interface ApiHandlerOptions {
 export interface MemberHandlerOptions extends ApiHandlerOptions {
   readonly authenticator?: Authenticator | undefined;
   readonly readers?: ServedReaders | undefined;
+  readonly engine?: SyncEngine | undefined;
   readonly lineage?: Lineage | undefined;
   /** Workers need these names to decide where a job runs. */
   readonly sites?: SiteNames | undefined;
@@ -120,6 +121,7 @@ const RULES: Rules = {
   clock: CLOCK,
   authenticator: ANYTHING,
   readers: ANYTHING,
+  engine: ANYTHING,
   lineage: ANYTHING,
   sites: ANYTHING,
   machines: ANYTHING,

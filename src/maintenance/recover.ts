@@ -132,7 +132,9 @@ export async function recover(
   else for (const store of stores) sources.push(await sourceOf(store));
   const { original, ...salvaged } = await copyOrSalvage(sources, target.open, options);
   const { identity, log } = original;
-  await target.finish({ name: options.cluster, restoredFrom: identity.clusterId });
+  const point =
+    (options.until ?? options.untilMs) !== undefined && ({ isPointInTime: true } as const);
+  await target.finish({ name: options.cluster, restoredFrom: identity.clusterId, ...point });
   // The record of the code is about the whole log of a member.
   if (!archive && salvaged.salvage?.dropped === undefined) await copyMachineRecord(stores, to);
   return {

@@ -83,6 +83,7 @@ export { askResolver } from './receiver/ask-resolver.ts';
 export type { Reception, VersionPlan, VersionPlanner } from './receiver/version-planner.ts';
 export { VersionReceiver, type VersionReceiverOptions } from './receiver/version-receiver.ts';
 export type { SyncEngineOptions, SyncPeer, SyncProposer } from './site/engine-options.ts';
+export type { ConfirmedRestore, RestoreCause } from './site/restore-wait.ts';
 export type { SyncPeerState, SyncPeerStatus } from './status/peer-status.ts';
 export { PullStrategy, type PullStrategyOptions } from './strategies/pull-strategy.ts';
 export { PushStrategy, type PushStrategyOptions } from './strategies/push-strategy.ts';

@@ -158,7 +158,7 @@ export const restore: CliCommand = {
       `  COXSWAIN_DATA=${shellWord(data)} COXSWAIN_NAME=${shellWord(cluster)} ` +
         `COXSWAIN_MEMBERS=${shellWord(`${id}=${address}`)}`,
       'To replace a site or a hub, keep its COXSWAIN_SITE, COXSWAIN_PEERS and COXSWAIN_DEVICES.',
-      'A hub accepts the devices that were revoked after the backup: revoke them again first.',
+      'A hub, or a site at a point in time, then syncs only after: npx coxswain peers resume',
       'Outbox messages that were pending will be sent again. On a test copy, start no consumers.',
     ];
     if (found.isDiverged) lines.push('The source had diverged: use another backup if you can.');

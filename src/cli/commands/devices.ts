@@ -39,7 +39,7 @@ export const listDevices: CliCommand = {
   flags: CONNECTION_FLAGS,
   async run(call) {
     const { devices } = await requestJson<{ devices: readonly DeviceInfo[] }>(call, 'devices');
-    return call.report(devices, table([HEAD, ...devices.map(rowOf)]));
+    return call.report(devices, tableOfDevices(devices));
   },
 };
 
@@ -83,6 +83,10 @@ export const removeDevice: CliCommand = {
     return call.report(answer, `${printable(call.args[0] ?? '')} is revoked`);
   },
 };
+
+export function tableOfDevices(devices: readonly DeviceInfo[]): string {
+  return table([HEAD, ...devices.map(rowOf)]);
+}
 
 function pathOf({ args: [name = ''] }: Invocation): string {
   if (name === '') throw new CommandUsageError('the name of the device is empty');

@@ -522,6 +522,17 @@ function presenceRules(maxSilenceMs: number): readonly ReadyRule[] {
       },
       query: 'max by (cluster_name, peer) (coxswain_sync_paused_seconds)',
     },
+    {
+      rule: {
+        name: 'sync-waiting',
+        metric: 'sync_waiting',
+        when: '>',
+        threshold: 0,
+        severity: 'warning',
+        advice: 'A restored site does not sync until you run `coxswain peers resume`.',
+      },
+      query: 'max by (cluster_name) (coxswain_sync_waiting)',
+    },
   ];
 }
 

@@ -9,7 +9,15 @@ import type { SyncMonitor } from './sync-monitor.ts';
 /** The part of a `SyncPeerStatus` that a monitor reads. */
 export interface FollowedPeer {
   readonly site: string;
-  readonly state: 'syncing' | 'current' | 'resting' | 'full' | 'paused' | 'stopped' | 'refused';
+  readonly state:
+    | 'syncing'
+    | 'current'
+    | 'resting'
+    | 'full'
+    | 'waiting'
+    | 'paused'
+    | 'stopped'
+    | 'refused';
   readonly reason?: string | undefined;
   readonly taken: number;
   readonly isComplete: boolean;
@@ -27,6 +35,8 @@ export interface FollowedEngine {
   };
   /** Returns the status of each peer. */
   peers(): readonly FollowedPeer[];
+  /** Set while a restored site waits for its operator. */
+  readonly pendingRestore?: string | undefined;
   /** @internal */
   readonly isHub?: boolean;
   /** Spares a hub the status of each device. @internal */
@@ -94,8 +104,9 @@ export function followWhileLeading(
     // No later check would replace the result for a peer that was removed.
     for (const site of named) if (!present.has(site)) monitor.forgetCheck(site);
     contacts.record(all, isLeader, engine.unsentChanges?.());
+    monitor.recordRestoreWait(isLeader && engine.pendingRestore !== undefined);
     const peers = all.filter(({ state }) => {
-      return isLeader && state !== 'paused' && state !== 'stopped';
+      return isLeader && state !== 'paused' && state !== 'waiting' && state !== 'stopped';
     });
     const sites = new Set(peers.map(({ site }) => site));
     for (const site of [...seen.keys()]) if (!sites.has(site)) leave(site);
@@ -115,6 +126,7 @@ export function followWhileLeading(
     cancelTasks();
     cancelConflicts();
     contacts.record([], false);
+    monitor.recordRestoreWait(false);
     engine.off('peer', changed);
     for (const site of [...seen.keys()]) leave(site);
   };
@@ -153,7 +165,7 @@ class ContactReporter {
     isLeader: boolean,
     unsent?: ReadonlyMap<string, number>,
   ): void {
-    const running = peers.filter(({ state }) => state !== 'stopped');
+    const running = peers.filter(({ state }) => state !== 'stopped' && state !== 'waiting');
     const now = new Map(running.map((peer) => [peer.site, peer]));
     for (const site of this.#before.keys()) if (!now.has(site)) this.#monitor.recordContact(site);
     for (const { heardAt, site, state, taken } of running) {

@@ -65,6 +65,7 @@ export const SYNC: readonly MonitorRow[] = [
     ),
     divisor: 1000,
   },
+  row('sync_waiting', 'sync_waiting', 'gauge', '1 while a restored site waits for its operator'),
   row('conflict_count', 'sync_conflicts', 'gauge', 'Unresolved conflicts'),
   row(
     'conflicts_evicted',

@@ -103,6 +103,7 @@ export class SyncMonitor implements MetricSource, Readings {
   readonly #presence = new PeerPresence();
   readonly #updates = new Set<() => void>();
   #lastSyncTime: number | undefined;
+  #waiting: number | undefined;
   #errors: readonly SyncError[] = [];
 
   /** Throws ERR_INVALID_OPTION. */
@@ -198,6 +199,11 @@ export class SyncMonitor implements MetricSource, Readings {
       checkArgument('SyncMonitor.recordContact: unsent', contact.unsent ?? 0, wholeNumber(0));
     }
     this.#presence.record(peer, contact, momentOf(this.#clock));
+  }
+
+  /** Feeds `sync_waiting`. `followEngine` calls this. @internal */
+  recordRestoreWait(isWaiting: boolean): void {
+    this.#waiting = Number(isWaiting);
   }
 
   /** Records the end of a run. Unless it was cancelled, its lag is reported until the next run. */
@@ -340,7 +346,9 @@ export class SyncMonitor implements MetricSource, Readings {
       return { of: peer, labels: { ...labels, peer }, values, isOver: record.last === undefined };
     });
     const presence = this.#presence.parts(labels, moment, use);
-    return [...peers, ...presence, ...checks, ...this.#engineTasks.parts(labels, keyOfTasks)];
+    const tasks = this.#engineTasks.parts(labels, keyOfTasks);
+    const site = { of: undefined, labels, values: { sync_waiting: this.#waiting } };
+    return [...peers, ...presence, ...checks, ...tasks, site];
   }
 
   #check(peer: string): CheckRecord {

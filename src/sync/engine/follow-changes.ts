@@ -8,6 +8,7 @@ import { ChangeNotifier } from '../common/change-notifier.ts';
 import type { ConflictCounter } from '../conflict-records/conflict-counter.ts';
 import { METADATA_NAMESPACE } from '../protocol/index.ts';
 import type { LocalSite } from '../site/local-site.ts';
+import { RESTORED_KEY } from '../site/restore-wait.ts';
 import type { Sketches } from '../site/sketches.ts';
 
 interface ChangeFollowers {
@@ -44,6 +45,9 @@ export function followChanges(
       look(changed);
     }),
     watch(`${METADATA_NAMESPACE}/device `).listen(() => links.followDevices()),
+    watch(`${METADATA_NAMESPACE}/${RESTORED_KEY}`).listen(() => {
+      for (const link of links.all.values()) link.restart();
+    }),
   ];
   return () => {
     for (const cancel of cancels) cancel();

@@ -7,8 +7,10 @@ import { type SiteId, siteNameOf } from '../../versions/index.ts';
 import { startOfRecoveredEpoch } from '../protocol/index.ts';
 import { membersOf, type SyncProposer } from './engine-options.ts';
 import type { LocalSite } from './local-site.ts';
+import { beginWait, type RestoreCause, whyWaiting } from './restore-wait.ts';
 import { nameEarlierWrites } from './unnamed-writes.ts';
 
+const WAITING = 'this site was restored, and does not sync until an operator resumes it';
 const RETRY_MS = 100;
 /** The timeout of the start. */
 const START_MS = 30_000;
@@ -25,12 +27,13 @@ class UnnamedSite extends CoxswainError {
 
 /**
  * Retries during an election, and until every member runs a release that supports epochs. Returns
- * early if `signal` is aborted.
+ * early if `signal` is aborted. `causeOfWait` is asked only if the site has just been recovered.
  */
 export async function prepareSite(
   site: LocalSite,
   proposer: SyncProposer,
   signal: AbortSignal,
+  causeOfWait: () => RestoreCause | undefined,
 ): Promise<void> {
   const { clock } = site;
   const untilMs = clock.now() + START_MS;
@@ -38,10 +41,14 @@ export async function prepareSite(
     try {
       await site.refresh();
       await adoptName(site, proposer);
+      const cause = isRecovered(site) ? causeOfWait() : undefined;
+      if (cause !== undefined) await beginWait(site, cause);
       const { site: epoch } = site.log;
       await beginEpochs(site, signal);
       await site.lineage.beginRun(site.log.site !== epoch);
       await site.grants.store();
+      const reason = whyWaiting(site);
+      if (reason !== undefined) site.logger.warn({ reason }, WAITING);
       return;
     } catch (error) {
       const { code, retryable } = error as Partial<CoxswainError>;
@@ -75,9 +82,8 @@ function newNameOf(machine: KvMachine): { site: SiteId; adopts: number } | undef
 async function adoptName(site: LocalSite, proposer: SyncProposer): Promise<void> {
   const wanted = newNameOf(site.machine);
   if (wanted === undefined) return;
-  const { cluster, site: id } = site.log;
-  const isRecovered = cluster !== undefined && cluster !== site.cluster;
-  if (id === DEFAULT_SITE || isRecovered || membersOf(proposer) === 1) {
+  const { site: id } = site.log;
+  if (id === DEFAULT_SITE || isRecovered(site) || membersOf(proposer) === 1) {
     const { adopts } = wanted;
     await site.propose({ type: 'configure', settings: { site: wanted.site }, adopts });
     return site.refresh();
@@ -87,6 +93,10 @@ async function adoptName(site: LocalSite, proposer: SyncProposer): Promise<void>
     'to rename the cluster, call changeSettings before the engine starts';
   site.nameWarning = message;
   site.logger.warn({ site: id, given: wanted.site }, message);
+}
+
+function isRecovered({ cluster, log }: LocalSite): boolean {
+  return log.cluster !== undefined && log.cluster !== cluster;
 }
 
 async function beginEpochs(site: LocalSite, signal: AbortSignal): Promise<void> {

@@ -320,6 +320,8 @@ describe('rights', () => {
     'members add': ['a elsewhere', ['admin']],
     'members remove': ['a', ['admin']],
     'members transfer': ['z', ['admin']],
+    peers: ['', ['admin']],
+    'peers resume': ['--yes', ['admin']],
     'devices add': ['till --read a', ['admin']],
     'devices list': ['', ['admin']],
     'devices update': ['till --new-secret', ['admin']],

@@ -208,6 +208,12 @@ const cases: readonly RulesTest[] = [
     ],
   },
   {
+    name: 'sync-waiting fires while a restored site waits',
+    interval: '1m',
+    input_series: [series('sync_waiting', a, '1 1 1 0 0')],
+    alert_rule_test: expecting('sync-waiting', { '2m': {}, '4m': undefined }),
+  },
+  {
     name: 'backup-overdue fires for an old backup and for none, but gives the first one time',
     interval: '1m',
     input_series: [

@@ -53,7 +53,7 @@ describe('a monitor that follows a SyncEngine', () => {
     const metrics = alertRules().flatMap(({ metric, name }) =>
       name.startsWith('sync-') ? metric : [],
     );
-    expect(metrics).toHaveLength(6);
+    expect(metrics).toHaveLength(7);
     expect(Object.keys(readingsOf(monitor))).toEqual(expect.arrayContaining(metrics));
   });
 

@@ -1,0 +1,108 @@
+// The commands `peers` and `peers resume`.
+
+import { CoxswainError, printable } from '../../errors.ts';
+import { type CliCommand, table } from '../../host/argument-parser/index.ts';
+import { shellWord } from '../../lib/shell-word.ts';
+import type {
+  ConfirmedRestore,
+  DeviceInfo,
+  RestoreCause,
+  SyncPeerStatus,
+} from '../../sync/index.ts';
+import { CONNECTION_FLAGS } from '../connection.ts';
+import { requestJson } from '../request.ts';
+import { tableOfDevices } from './devices.ts';
+
+interface PeerList {
+  readonly isLeader: boolean;
+  readonly pendingRestore?: RestoreCause;
+  readonly peers: readonly SyncPeerStatus[];
+  readonly devices: readonly DeviceInfo[];
+  /** During the wait: the namespaces in which writes may come back. */
+  readonly namespaces?: readonly string[];
+}
+
+const HEAD = ['PEER', 'KIND', 'STATE', 'UNSENT', 'HEARD'];
+const WAITS = 'This site was restored, and does not sync. See: npx coxswain peers resume';
+const FOLLOWER = 'This member is not the leader, and knows only the peers that call it.';
+const RETURN =
+  'The peers will send back the writes that the restore has discarded, deletions included.';
+
+export const peers: CliCommand = {
+  takes: '',
+  summary: 'shows the state of sync with each peer and device, and what it waits for',
+  flags: CONNECTION_FLAGS,
+  async run(call) {
+    const list = await requestJson<PeerList>(call, 'peers');
+    const lines = [table([HEAD, ...list.peers.map(rowOf)]), ...reasonsIn(list.peers)];
+    if (list.pendingRestore !== undefined) lines.push(WAITS);
+    else if (!list.isLeader) lines.push(FOLLOWER);
+    return call.report(list, lines.join('\n'));
+  },
+};
+
+export const resumePeers: CliCommand = {
+  takes: '',
+  summary: 'lets a restored site sync again; without --yes, it only shows what would happen',
+  flags: { yes: { help: 'ends the wait' }, ...CONNECTION_FLAGS },
+  async run(call) {
+    const list = await requestJson<PeerList>(call, 'peers');
+    const { devices, namespaces = [], pendingRestore } = list;
+    if (pendingRestore === undefined) {
+      const message = 'this site does not wait after a restore, so there is nothing to resume';
+      throw new CoxswainError('ERR_CONDITION', message, { outcome: 'not-applied' });
+    }
+    const sites = list.peers.filter(({ site }) => !devices.some((each) => each.site === site));
+    const lines = [
+      ...(devices.length > 0 ? ['These devices get access:', tableOfDevices(devices)] : []),
+      ...(sites.length > 0
+        ? [`Peers: ${printable(sites.map(({ site }) => site).join(', '))}`]
+        : []),
+      RETURN,
+    ];
+    if (!call.has('yes')) {
+      if (devices.length > 0)
+        lines.push('First repeat each later revocation, and each change of a grant or a secret.');
+      lines.push(
+        ...rollbackLines(namespaces, 'N'),
+        'Nothing was changed. To resume, and to learn N, add --yes.',
+      );
+      return call.report({ ...list, isResumed: false }, lines.join('\n'));
+    }
+    const body = { confirmRestore: true };
+    const { revision } = await requestJson<ConfirmedRestore>(call, 'peers', body);
+    lines.push('This site syncs again.', ...rollbackLines(namespaces, `${revision}`));
+    return call.report({ devices, namespaces, revision, isResumed: true }, lines.join('\n'));
+  },
+};
+
+function rowOf({ heardAt, isDevice, isLost, site, state, unsent }: SyncPeerStatus): string[] {
+  const heard = heardAt === 0 ? 'not yet' : new Date(heardAt).toISOString();
+  const shown = isLost ? `${state}, lost` : state;
+  return [site, isDevice ? 'device' : 'site', shown, `${unsent ?? '-'}`, heard];
+}
+
+/** A thousand devices may wait for the same reason. */
+function reasonsIn(all: readonly SyncPeerStatus[]): readonly string[] {
+  const sites = new Map<string, string[]>();
+  for (const { reason, site } of all) {
+    if (reason === undefined) continue;
+    if (!sites.has(reason)) sites.set(reason, []);
+    sites.get(reason)?.push(site);
+  }
+  return Array.from(sites, ([reason, names]) => {
+    const who = names.length > 3 ? `${names.length} peers` : names.join(', ');
+    return printable(`${who}: ${reason}`);
+  });
+}
+
+function rollbackLines(namespaces: readonly string[], revision: string): readonly string[] {
+  if (namespaces.length === 0) return [];
+  return [
+    'If the restore was meant to undo those writes, wait until `npx coxswain peers` shows each',
+    'peer as current. Then bring all sites back to the restored state. That undoes new writes too:',
+    ...namespaces.map(
+      (each) => `  npx coxswain rollback ${printable(shellWord(each))} --revision ${revision}`,
+    ),
+  ];
+}
