@@ -35,7 +35,7 @@ async function served(options) {
 }
 
 function reasonAt(sync) {
-  if (sync.peers()[0].state === 'resting') sync.resume();
+  if (['resting', 'refused'].includes(sync.peers()[0].state)) sync.resume();
   return sync.peers()[0].reason;
 }
 
@@ -71,6 +71,15 @@ test('a restored hub serves no device until its operator has seen their list', a
   expect(await orders.get('forged')).toBeUndefined();
   expect(await answerOf(`${url}/metrics`)).toMatch(/^coxswain_sync_waiting.* 0$/m);
   expect(await run('peers resume')).toMatchObject({ code: 1 });
+});
+
+test('only an admin sees the peers, or ends the wait', async () => {
+  const [token, writer] = ['the-token-of-the-admin', 'the-token-of-the-writer'];
+  const tokens = [{ name: 'writer', may: 'write', token: writer }];
+  const { url } = await served({ ...HUB, token, tokens });
+  const headers = { authorization: `Bearer ${writer}`, 'content-type': 'application/json' };
+  for (const init of [{}, { method: 'POST', body: '{"confirmRestore":true}' }])
+    expect((await fetch(`${url}/v1/peers`, { headers, ...init })).status).toBe(403);
 });
 
 test.each([true, false])('a site waits if it went back to a point in time: %s', async (isPoint) => {

@@ -104,7 +104,7 @@ export function followWhileLeading(
     // No later check would replace the result for a peer that was removed.
     for (const site of named) if (!present.has(site)) monitor.forgetCheck(site);
     contacts.record(all, isLeader, engine.unsentChanges?.());
-    monitor.recordRestoreWait(isLeader && engine.pendingRestore !== undefined);
+    monitor.recordRestoreWait(isLeader ? engine.pendingRestore !== undefined : undefined);
     const peers = all.filter(({ state }) => {
       return isLeader && state !== 'paused' && state !== 'waiting' && state !== 'stopped';
     });
@@ -126,7 +126,7 @@ export function followWhileLeading(
     cancelTasks();
     cancelConflicts();
     contacts.record([], false);
-    monitor.recordRestoreWait(false);
+    monitor.recordRestoreWait(undefined);
     engine.off('peer', changed);
     for (const site of [...seen.keys()]) leave(site);
   };

@@ -201,9 +201,9 @@ export class SyncMonitor implements MetricSource, Readings {
     this.#presence.record(peer, contact, momentOf(this.#clock));
   }
 
-  /** Feeds `sync_waiting`. `followEngine` calls this. @internal */
-  recordRestoreWait(isWaiting: boolean): void {
-    this.#waiting = Number(isWaiting);
+  /** Feeds `sync_waiting`. A member that does not lead passes undefined. @internal */
+  recordRestoreWait(isWaiting: boolean | undefined): void {
+    if ((isWaiting ?? this.#waiting) !== undefined) this.#waiting = Number(isWaiting ?? false);
   }
 
   /** Records the end of a run. Unless it was cancelled, its lag is reported until the next run. */

@@ -1,6 +1,7 @@
 // Gives up a device's changes that cannot be sent. Each key becomes an absence, which deletes
 // nothing at any other site, and a scan then brings the hub's version back.
 import type { Write } from '../../kv/index.ts';
+import { DISCARD } from '../../kv/internal.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { SiteLog, Version } from '../../versions/index.ts';
 import type { PeerLink } from '../client/peer-link.ts';
@@ -70,7 +71,7 @@ async function discardFor(site: LocalSite, link: PeerLink, namespace: string): P
     const conditions = [{ ...name, revision }, ...writes.flatMap(unchanged)];
     await site.propose({
       type: 'write',
-      by: 'discard',
+      by: DISCARD,
       writes,
       conditions,
       ...lineageFieldFor(log),
@@ -97,7 +98,7 @@ function withOnlyPurged(log: SiteLog, { peer, unsent }: PeerLink, namespace: str
 
 function removal({ site }: SiteLog, local: Version): Write {
   const { key, namespace, revision: seen } = local;
-  const version = absenceOf(local, site);
+  const version = absenceOf(local, site, DISCARD);
   return { namespace, key, received: { version, take: 'source', seen, replaces: true } };
 }
 

@@ -320,8 +320,6 @@ describe('rights', () => {
     'members add': ['a elsewhere', ['admin']],
     'members remove': ['a', ['admin']],
     'members transfer': ['z', ['admin']],
-    peers: ['', ['admin']],
-    'peers resume': ['--yes', ['admin']],
     'devices add': ['till --read a', ['admin']],
     'devices list': ['', ['admin']],
     'devices update': ['till --new-secret', ['admin']],
@@ -342,7 +340,9 @@ describe('rights', () => {
   it('are tested for every command that calls a member', () => {
     // The commands that need `openCluster` have their rights in their own test files.
     expect(
-      [...COMMANDS.keys()].filter((name) => !TABLE[name] && !/^(serve|token|machine )/.test(name)),
+      [...COMMANDS.keys()].filter(
+        (name) => !TABLE[name] && !/^(serve|token|peers|machine )/.test(name),
+      ),
     ).toEqual(['purge', 'outbox', 'restore']);
   });
 

@@ -40,9 +40,9 @@ export function inferDeletions(
 }
 
 /** A tombstone that stands for no write, so any version of its key replaces it. */
-export function absenceOf(local: Version, site: string): Version {
+export function absenceOf(local: Version, site: string, createdBy: string): Version {
   const stamp = { dot: { site, revision: 1 }, ctx: { [site]: 1 }, hlc: NO_TIME };
-  return { ...deletionOf(local, stamp.dot, site), parents: [], stamp };
+  return { ...deletionOf(local, stamp.dot, site), createdBy, parents: [], stamp };
 }
 
 /** True for the tombstone of a discarded change. No user has deleted anything by it. */

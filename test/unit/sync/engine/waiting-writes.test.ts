@@ -122,6 +122,22 @@ test.each([[['submitted']], [[]]])('a discard deletes nothing at the hub: %j', a
     expect(['new', 'old'].map((key) => site.get(key, 'submitted'))).toEqual([undefined, 1]);
 });
 
+test('a discarded key is not taken for a deleted one after a purge of tombstones', async () => {
+  const { grant, hub, laptop, narrowAfter, pass, world } = await openLaptop();
+  await hub.keys('submitted').set('gone', 1);
+  await hub.keys('submitted').delete('gone');
+  await pass();
+  await narrowAfter(() => laptop.keys('submitted').set('old', 2), []);
+  await world.value(laptop.engine.discardUnsent('submitted'));
+  await laptop.keys('notes').set('note', 1);
+  await pass();
+  await laptop.proposer.propose({ type: 'erase' });
+  await world.value(laptop.engine.maintenance.forgetApplied());
+  expect(laptop.latest('gone', 'submitted')).toBeUndefined();
+  await grant(ALL);
+  expect([hub, laptop].map((site) => site.get('old', 'submitted'))).toEqual([1, 1]);
+});
+
 test.each([[['submitted']], [[]]])('a transaction waits as a whole: %j', async (read) => {
   const { grant, hub, laptop, narrowAfter, pass, restart, submit } = await openLaptop();
   await narrowAfter(submit, read);
