@@ -86,31 +86,31 @@ test('a site that is resumed from its memory loses nothing if it begins an epoch
   expect(await keysAfter(true)).toEqual([12, 12]);
 });
 
-test.each([
-  [false, 4],
-  [true, 12],
-])('without terms, a restored site begins an epoch: %s; %i keys stay', async (begins, count) => {
-  const world = openWorld(false);
-  const settings = { keepRevisions: 2, keepVersions: 1 };
-  const options = { peers: ['eu'], engine: varied(), settings };
-  const eu = await world.site('eu', { peers: [{ site: 'us' }], settings });
-  const us = await world.site('us', options);
-  await writeKeys(us, 'early', 2);
-  await world.clock.advance(3000);
-  const machine = await us.image();
-  await writeKeys(us, 'lost', 6);
-  await world.clock.advance(3000);
-  await world.value(us.engine.close());
-  world.lines.cut('us');
-  const restored = await world.unstarted('us', { ...options, machine });
-  if (begins) await world.value(restored.engine.beginEpoch());
-  await writeKeys(restored, 'later', 4);
-  await world.value(restored.engine.start());
-  await world.clock.advance(60_000);
-  world.lines.heal();
-  await world.clock.advance(90_000);
-  expect([eu, restored].map(sizeOf)).toEqual([count, count]);
-});
+test.each([false, true])(
+  'without terms, a scan after a restore deletes nothing: %s',
+  async (begins) => {
+    const world = openWorld(false);
+    const settings = { keepRevisions: 2, keepVersions: 1 };
+    const options = { peers: ['eu'], engine: varied(), settings };
+    const eu = await world.site('eu', { peers: [{ site: 'us' }], settings });
+    const us = await world.site('us', options);
+    await writeKeys(us, 'early', 2);
+    await world.clock.advance(3000);
+    const machine = await us.image();
+    await writeKeys(us, 'lost', 6);
+    await world.clock.advance(3000);
+    await world.value(us.engine.close());
+    world.lines.cut('us');
+    const restored = await world.unstarted('us', { ...options, machine });
+    if (begins) await world.value(restored.engine.beginEpoch());
+    await writeKeys(restored, 'later', 4);
+    await world.value(restored.engine.start());
+    await world.clock.advance(60_000);
+    world.lines.heal();
+    await world.clock.advance(90_000);
+    expect([eu, restored].map(sizeOf)).toEqual([12, 12]);
+  },
+);
 
 test.each(['before', 'after'])(
   'a restored hub repeats a grant %s its device calls',
@@ -162,32 +162,32 @@ test('if hub and till are restored, and the till syncs first, a lost order retur
     expect([site.get('order'), sizeOf(site)]).toEqual([1, 22]);
 });
 
-test.each([
-  ['closed', true],
-  ['running', false],
-])('a %s device is copied, and then renamed; all orders stay: %s', async (state, isWhole) => {
-  const { hub, openTill, pass, world } = await openHub();
-  const engine = varied();
-  let original = await openTill({ engine });
-  await writeKeys(original, 'early', 2);
-  await pass();
-  if (state === 'closed') await world.value(original.engine.close());
-  const image = await original.image();
-  if (state === 'closed') {
-    original = await openTill({ machine: original.machine, peers: [], engine });
-  } else original.engine.pause();
-  await writeKeys(original, 'original', 3);
-  await world.value(original.engine.close());
-  await pass(1000);
-  const copy = await openTill({ machine: image, peers: [], engine });
-  await writeKeys(copy, 'copy', 5);
-  await hub.engine.devices.add('second', { grants: GRANTS });
-  await original.proposer.propose({ type: 'configure', settings: { site: 'second@1' } });
-  const { machine } = original;
-  const options = { namespaces: NAMESPACES, machine, peers: ['hub'], engine };
-  const renamed = await world.site('second', options);
-  await pass();
-  copy.engine.addPeer({ site: 'hub', addresses: ['hub'] });
-  await pass(70_000);
-  expect([hub, copy, renamed].every((site) => sizeOf(site) === 10)).toBe(isWhole);
-});
+test.each(['closed', 'running'])(
+  'a %s device is copied and renamed, and loses no order',
+  async (state) => {
+    const { hub, openTill, pass, world } = await openHub();
+    const engine = varied();
+    let original = await openTill({ engine });
+    await writeKeys(original, 'early', 2);
+    await pass();
+    if (state === 'closed') await world.value(original.engine.close());
+    const image = await original.image();
+    if (state === 'closed') {
+      original = await openTill({ machine: original.machine, peers: [], engine });
+    } else original.engine.pause();
+    await writeKeys(original, 'original', 3);
+    await world.value(original.engine.close());
+    await pass(1000);
+    const copy = await openTill({ machine: image, peers: [], engine });
+    await writeKeys(copy, 'copy', 5);
+    await hub.engine.devices.add('second', { grants: GRANTS });
+    await original.proposer.propose({ type: 'configure', settings: { site: 'second@1' } });
+    const { machine } = original;
+    const options = { namespaces: NAMESPACES, machine, peers: ['hub'], engine };
+    const renamed = await world.site('second', options);
+    await pass();
+    copy.engine.addPeer({ site: 'hub', addresses: ['hub'] });
+    await pass(70_000);
+    expect([hub, copy, renamed].map(sizeOf)).toEqual([10, 10, 10]);
+  },
+);

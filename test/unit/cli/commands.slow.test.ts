@@ -306,6 +306,7 @@ describe('rights', () => {
     list: ['a', readers],
     history: ['a/x', readers],
     changes: ['a/x', readers],
+    conflicts: ['a', readers],
     rollback: ['a/x 1', writers],
     watch: ['a', readers],
     import: ['- --format env --into a --overwrite', writers],

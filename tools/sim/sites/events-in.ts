@@ -31,6 +31,7 @@ function eventOf({ content, key, namespace, received }: Write): string | undefin
   }
   if (received === undefined) return undefined;
   const { take, version } = received;
+  if (received.replaces) return 'unsent write discarded';
   if (version.kind === 'delete' && version.createdBy === '') return 'deletion by absence';
   if (version.settled === true) return 'settled version';
   return take === 'source' ? undefined : `decided for ${take}`;

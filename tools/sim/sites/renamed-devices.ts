@@ -25,6 +25,8 @@ export class RenamedDevices {
   /** Returns a violation, if there is one. `onStart` gets each device once it has its own name. */
   async play(onStart: (device: SimSite) => void): Promise<string | undefined> {
     const world = this.#world;
+    // Each copy sends an order under its own dot, so only the clocks order it before its deletion.
+    this.#hub.skewMs = 0;
     const images = [await this.#sell(undefined)];
     for (let left = 1 + world.below(3); left > 0; left--)
       images.push(await this.#sell(world.pick(images)));
