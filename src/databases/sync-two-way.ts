@@ -29,7 +29,7 @@ export interface SyncTwoWayOptions
     SyncTablesOptions,
     'name' | 'start' | 'notify' | 'takeOver' | 'pollMs' | 'maxRowsPerSecond' | 'logger' | 'clock'
   > {
-  /** `fromPg(pool)`. Its row wins if both databases have the same key at the first start. */
+  /** `fromPg(pool)`. */
   readonly primary: SqlDatabase;
   /** `fromPg(pool)`, for another database. */
   readonly secondary: SqlDatabase;
@@ -40,6 +40,12 @@ export interface SyncTwoWayOptions
    * `newerWins` keeps the later write, and `primaryWins` that of the primary.
    */
   readonly conflicts: TwoWayRule;
+  /**
+   * What becomes of two different rows that got the same key independently: `reject` keeps both,
+   * and `rejected()` lists them. `resolve` treats them as a conflict, in which one row is lost; of
+   * two that are older than the replication, the primary's wins. Default `reject`.
+   */
+  readonly collisions?: 'reject' | 'resolve' | undefined;
 }
 
 const POSTGRES: Rule = {
@@ -66,6 +72,7 @@ const REQUIRED: Rules = {
 const SHARED = /^(name|start|notify|takeOver|pollMs|maxRowsPerSecond|logger|clock)$/;
 const RULES: Rules = {
   ...REQUIRED,
+  collisions: oneOf('reject', 'resolve'),
   ...Object.fromEntries(Object.entries(SYNC_TABLES_RULES).filter(([name]) => SHARED.test(name))),
 };
 
@@ -107,7 +114,7 @@ interface TwoWayDirection extends AssembledStream, PairSide {
 }
 
 async function assembleDirection(
-  { conflicts: rule, primary, secondary, ...shared }: SyncTwoWayOptions,
+  { collisions, conflicts: rule, primary, secondary, ...shared }: SyncTwoWayOptions,
   isPrimary: boolean,
   signal: AbortSignal,
 ): Promise<TwoWayDirection> {
@@ -124,7 +131,8 @@ async function assembleDirection(
     to,
   );
   const name = shared.name ?? `${identity}: ${shared.tables.toSorted().join(', ')}`;
-  const sink = new SqlSink(twoWayDialect(to, isPrimary, clock), {
+  const rules = { isFromPrimary: isPrimary, resolvesCollisions: collisions === 'resolve' };
+  const sink = new SqlSink(twoWayDialect(to, rules, clock), {
     ...common,
     source: postgresInspector(from),
     takeOver,

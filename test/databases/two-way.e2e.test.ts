@@ -34,7 +34,7 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     const all = { ...databases, tables: [table], conflicts: 'newerWins', pollMs: 5, ...options };
     const sync = await syncTwoWay(all);
     syncs.push(sync);
-    await sync.caughtUp();
+    await drained(sync);
     return sync;
   };
   /** `@` stands for the table. */
@@ -50,12 +50,121 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     await drained(sync);
   };
 
-  test('begin with the rows of both databases, and prefer those of the primary', async () => {
+  const inEach = async () => {
+    const read = (pool) => run(pool, "select string_agg(t::text, ' ' order by t) as rows from @ t");
+    return (await Promise.all([primary, secondary].map(read))).map(({ rows }) => rows[0].rows);
+  };
+  const codes = async (sync: TwoWaySync) => (await sync.rejected()).map(({ code }) => code);
+  const COLLISIONS = ['ERR_KEY_COLLISION', 'ERR_KEY_COLLISION'];
+
+  test('begin with the rows of both databases, and prefer the primary if told to', async () => {
     await create();
-    await run(primary, "insert into @ values (1, 'p'), (2, 'p')");
-    await run(secondary, "insert into @ values (2, 's'), (3, 's')");
-    await start();
-    expect(await rows()).toBe('(1,p) (2,p) (3,s)');
+    await run(primary, "insert into @ values (1, 'p'), (2, 'p'), (4, 'same')");
+    await run(secondary, "insert into @ values (2, 's'), (3, 's'), (4, 'same')");
+    const sync = await start();
+    await expect(sync.caughtUp()).rejects.toMatchObject({ code: 'ERR_INCOMPLETE' });
+    expect(await inEach()).toEqual(['(1,p) (2,p) (3,s) (4,same)', '(1,p) (2,s) (3,s) (4,same)']);
+    // The rows that were found equal or copied have ordinary conflicts.
+    const update = (v: string) => `update @ set v = '${v}' where id <> 2`;
+    await apart(sync, [primary, update('early')], [secondary, update('late')]);
+    expect(await codes(sync)).toEqual(COLLISIONS);
+    await sync.close();
+    await (await start({ collisions: 'resolve' })).caughtUp();
+    expect(await rows()).toBe('(1,late) (2,p) (3,late) (4,late)');
+  });
+
+  describe.each(['newerWins', 'primaryWins'])('with %s', (conflicts) => {
+    test.each([
+      ['before the start', 'update @ set id = 2', '(1,s) (2,p)'],
+      ['later', 'update @ set id = 2', '(1,s) (2,p)'],
+      ['before the start', 'delete from @', '(1,s)'],
+      ['later', "update @ set v = 's'", '(1,s)'],
+    ])('keep two rows that got one key %s, until: %s', async (when, remedy, expected) => {
+      await create();
+      const inserts = [
+        [primary, "insert into @ values (1, 'first')"],
+        [secondary, "insert into @ values (1, 's')"],
+      ] as const;
+      if (when !== 'later') for (const [pool, text] of inserts) await run(pool, text);
+      const sync = await start({ conflicts });
+      if (when === 'later') await apart(sync, ...inserts);
+      await apart(sync, [primary, "update @ set v = 'p'"]);
+      expect([await inEach(), await codes(sync)]).toEqual([['(1,p)', '(1,s)'], COLLISIONS]);
+      await run(primary, remedy);
+      await sync.caughtUp();
+      expect(await rows()).toBe(expected);
+      await apart(sync, [primary, 'delete from @']);
+      expect(await rows()).toBe('');
+    });
+
+    test.each([
+      ['while the column is missing', false],
+      ['before the streams see the migration', true],
+    ])('keep the value of a new column against a write %s', async (_, isApart) => {
+      await create();
+      await run(primary, "insert into @ values (1, 'old')");
+      const sync = await start({ conflicts });
+      const writes = [
+        [secondary, 'alter table @ add n int; update @ set n = 7'],
+        [primary, "update @ set v = 'p'"],
+      ] as const;
+      if (!isApart) {
+        for (const [pool, text] of writes) await run(pool, text);
+        await sync.toSecondary.caughtUp();
+      }
+      await apart(sync, ...(isApart ? writes : []), [primary, 'alter table @ add n int']);
+      await sync.caughtUp();
+      expect(await rows()).toBe('(1,p,7)');
+      await apart(sync, [primary, 'update @ set n = null']);
+      expect(await rows()).toBe('(1,p,)');
+    });
+  });
+
+  test('keep a row whose key a restored database has used again', async () => {
+    await create();
+    const sync = await start();
+    await apart(sync, [primary, "insert into @ values (1, 'tea')"]);
+    const forget = `delete from @; delete from coxswain.change where tab ~ '"@"';
+      delete from coxswain.row_version where tab ~ '"@"'`;
+    await apart(sync, [primary, forget], [primary, "insert into @ values (1, 'coffee')"]);
+    expect(await inEach()).toEqual(['(1,coffee)', '(1,tea)']);
+    expect(await codes(sync)).toContain('ERR_KEY_COLLISION');
+  });
+
+  test.each([
+    ['id', 'delete from @ where id = 1', 'delete from @ where id = 3', '(2,2,)'],
+    [
+      'id',
+      'delete from @ where id = 1',
+      'update @ set code = 1 where id = 1',
+      '(1,1,) (2,2,) (3,3,1)',
+    ],
+    ['code', 'update @ set code = 9 where id = 1', 'delete from @ where id = 3', '(1,9,) (2,2,)'],
+  ])(
+    'reject what breaks a foreign key to %s: %s, until: %s',
+    async (column, write, remedy, end) => {
+      await create('id int primary key, code int unique, parent int');
+      await pair.both(
+        `alter table ${table} add foreign key (parent) references ${table} (${column})`,
+      );
+      await run(primary, 'insert into @ values (1, 1), (2, 2)');
+      const sync = await start();
+      await apart(sync, [primary, write], [secondary, 'insert into @ values (3, 3, 1)']);
+      expect(await codes(sync)).toEqual(['23503', '23503']);
+      const orphans = `select from @ where parent not in (select ${column} from @)`;
+      for (const pool of [primary, secondary]) expect((await run(pool, orphans)).rowCount).toBe(0);
+      await run(secondary, remedy);
+      await sync.caughtUp();
+      expect(await rows()).toBe(end);
+    },
+  );
+
+  test.each([3000, 70_000])('copy a ring of %i rows that refer to each other', async (count) => {
+    await create('id int primary key, parent int');
+    await pair.both(`alter table ${table} add foreign key (parent) references ${table}`);
+    await run(primary, `insert into @ select n, n % ${count} + 1 from generate_series(1, ${count}) n`);
+    const sync = await start();
+    expect(await sync.toSecondary.verify()).toMatchObject({ equal: true, rows: count });
   });
 
   test.each([
@@ -64,7 +173,7 @@ describe.skipIf(server === undefined)('two-way tables', () => {
   ])('resolve conflicting updates, deletes and inserts by %s', async (conflicts, expected) => {
     await create();
     await run(primary, "insert into @ select generate_series(1, 5), 'old'");
-    const sync = await start({ conflicts });
+    const sync = await start({ conflicts, collisions: 'resolve' });
     await apart(
       sync,
       [secondary, "update @ set v = 's' where id = 2"],
@@ -123,7 +232,7 @@ describe.skipIf(server === undefined)('two-way tables', () => {
   ])('give way to %s that is not committed, and keep it if it is newer', async (_, statement) => {
     await create();
     await run(primary, "insert into @ values (1, 'old')");
-    const sync = await start();
+    const sync = await start({ collisions: 'resolve' });
     // The opposite stream waits, or it could save the write before the batch overwrites it.
     await Promise.all([sync.toPrimary.pause(), sync.toSecondary.pause()]);
     await run(primary, "update @ set v = 'p'; insert into @ values (2, 'p'), (3, 'p')");
@@ -374,6 +483,28 @@ describe.skipIf(server === undefined)('two-way tables', () => {
       insert into stored values (1, 'ä', 'old'), (2, 'b c', 'old')`);
     await start({ tables: ['stored'] });
     expect(await pair.same('select id, v from stored')).toEqual(['(2,updated)']);
+  });
+
+  test('take the rows of an earlier release for equal, unless they were written', async () => {
+    await create();
+    await run(primary, "insert into @ values (1, 'old')");
+    await (await start()).close();
+    await pair.both(`delete from coxswain.row_version;
+      alter table coxswain.row_version drop origin, drop width, drop undecided`);
+    const sync = await start();
+    await apart(sync, [secondary, "update @ set v = 's'"]);
+    expect(await rows()).toBe('(1,s)');
+  });
+
+  test('honour the origins and widths that 0.9 has stored', async () => {
+    await pair.both('drop schema if exists coxswain cascade; drop table if exists stored');
+    await secondary.query(await readFile('test/released/two-way-0.9.sql', 'utf8'));
+    await primary.query(`create table stored (id int primary key, v text, n int);
+      insert into stored values (1, 'another', 1), (2, 'old', 2), (3, 'old', 3)`);
+    const sync = await start({ tables: ['stored'] });
+    expect(await sync.rejected()).toMatchObject([{ key: { id: '1' } }, { key: { id: '1' } }]);
+    const shared = await pair.same('select * from stored where id > 1 order by id');
+    expect(shared).toEqual(['(2,new,2)', '(3,new,3)']);
   });
 
   test('need only the rights that their errors name, and leave nothing behind', async () => {

@@ -1,13 +1,8 @@
 // Finds the rows that are to blame when a statement fails, and writes all others.
 import type { Row } from '../../contracts/index.ts';
-import type { RowWriter, TableStep, WriteFault } from './dialect.ts';
+import type { RowRefusal, RowWriter, TableStep, WriteFault } from './dialect.ts';
 import type { StoredColumn } from './schema.ts';
 import { type DialectResult, type SinkWork, wait } from './work.ts';
-
-export interface RowRefusal<Column extends StoredColumn> extends Omit<TableStep<Column>, 'rows'> {
-  readonly row: Row;
-  readonly fault: WriteFault;
-}
 
 /** With halves, a step whose rows are all refused would take twice as many statements as rows. */
 const PARTS = 8;

@@ -2,8 +2,15 @@
 // is equal to that of the source, or is listed as rejected.
 import type { Row } from '../../contracts/index.ts';
 import { keyText } from '../shared/steps.ts';
-import { Attempts, type RowRefusal, regroup } from './attempts.ts';
-import type { SinkDialect, SinkSession, TableLink, TableStep, WriteFault } from './dialect.ts';
+import { Attempts, regroup } from './attempts.ts';
+import type {
+  RowRefusal,
+  SinkDialect,
+  SinkSession,
+  TableLink,
+  TableStep,
+  WriteFault,
+} from './dialect.ts';
 import { salvage } from './salvage.ts';
 import { mayBeNull, type StoredColumn, type TargetTable, type WriteMode } from './schema.ts';
 import { type SinkWork, wait } from './work.ts';

@@ -163,15 +163,27 @@ export interface TableLink<Column extends StoredColumn> {
   readonly foreignKey: ForeignKey;
 }
 
+export interface RowRefusal<Column extends StoredColumn>
+  extends RefusedRow,
+    Omit<TableStep<Column>, 'rows'> {}
+
+export interface ArbitratedBatch<Column extends StoredColumn> {
+  readonly changes: readonly Change[];
+  readonly steps: readonly TableStep<Column>[];
+  /** All tables of the stream, parents first. */
+  readonly tables: readonly TargetTable<Column>[];
+  /** The copies that are not complete after this batch. */
+  readonly progress: string | undefined;
+  /** How many rows are rejected before this batch. */
+  readonly rejected: number;
+  /** Writes steps in the usual way, and returns the rows that are refused. */
+  write(steps: readonly TableStep<Column>[]): SinkWork<readonly RowRefusal<Column>[]>;
+}
+
 /** Decides which rows are written to a target that has writers of its own. */
 export interface ConflictArbiter<Column extends StoredColumn> {
-  /** Returns the steps with the rows that win. The target must not change them until the commit. */
-  choose(
-    steps: readonly TableStep<Column>[],
-    changes: readonly Change[],
-  ): DialectResult<readonly TableStep<Column>[]>;
-  /** Is called once the chosen steps have been written, apart from the refused rows. */
-  record(steps: readonly TableStep<Column>[], refused: ReadonlySet<Row>): DialectResult<void>;
+  /** Writes the rows that win. Returns those that are refused, or cannot be decided. */
+  write(batch: ArbitratedBatch<Column>): DialectResult<readonly RowRefusal<Column>[]>;
 }
 
 /** One open transaction. */

@@ -9,8 +9,8 @@
 //   first without their references.
 import type { Row } from '../../contracts/index.ts';
 import { keyText, withConstants } from '../shared/steps.ts';
-import { type Attempts, divide, isWaiting, type RowRefusal, regroup } from './attempts.ts';
-import type { TableLink, TableStep } from './dialect.ts';
+import { type Attempts, divide, isWaiting, regroup } from './attempts.ts';
+import type { RowRefusal, TableLink, TableStep } from './dialect.ts';
 import { hasReferencedValues, PARKING_ATTEMPTS, type Parking, parkRows } from './parked-values.ts';
 import { connectedRows, cyclicColumns, mutualLinks, parentsFirst } from './row-graph.ts';
 import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';

@@ -13,9 +13,8 @@ import {
   unpackChanges,
 } from '../shared/packed-rows.ts';
 import { planSteps } from '../shared/steps.ts';
-import type { RowRefusal } from './attempts.ts';
 import { needsReadBack, type RejectedCounts, updateRejected, writeSteps } from './batch-writer.ts';
-import type { SinkDialect, SinkSession, StreamStore, WriteFault } from './dialect.ts';
+import type { RowRefusal, SinkDialect, SinkSession, StreamStore, WriteFault } from './dialect.ts';
 import { type Introspection, introspect, loadRegistry } from './introspect.ts';
 import { NewRows } from './new-rows.ts';
 import { entryName, findRivals, guessRivals, writeCutOver, writeEntry } from './registry.ts';
@@ -182,10 +181,13 @@ export class StreamWriter<Column extends StoredColumn> {
     const { changes, packed } = this.#choosePacked(schema, batch, isCareful);
     const steps = planSteps(schema.tables, yield* this.#withoutSharedTruncates(session, changes));
     const { arbiter } = session;
-    const chosen = arbiter ? yield* wait(arbiter.choose(steps, changes)) : steps;
-    const plan = { dialect, mode, links: schema.links, steps: chosen, isCareful };
-    const refusals = yield* writeSteps(session, plan);
-    if (arbiter) yield* wait(arbiter.record(chosen, new Set(refusals.map(({ row }) => row))));
+    const { links, tables } = schema;
+    const write = (chosen: typeof steps) =>
+      writeSteps(session, { dialect, mode, links, steps: chosen, isCareful });
+    const state = { progress: batch.progress, rejected: this.#total() };
+    const refusals = arbiter
+      ? yield* wait(arbiter.write({ changes, steps, tables, ...state, write }))
+      : yield* write(steps);
     yield* writePacked(session, schema.tables, packed);
     // A table that a new introspection finds fault with is suspended, instead of rejecting its
     // rows.

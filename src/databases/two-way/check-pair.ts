@@ -84,7 +84,7 @@ function refusal(tables: readonly string[], problem: string): CoxswainError {
   return new CoxswainError('ERR_SCHEMA', `syncTwoWay: ${subject} ${problem}`);
 }
 
-const COLLISION = 'could give two different rows the same key, and one of them would be lost';
+const COLLISION = 'could give two different rows the same key';
 const UNKNOWN_SEQUENCE =
   'takes its key from a sequence that cannot be found, and so cannot be checked for collisions; ' +
   "give the column the default nextval('schema.name') in both databases";

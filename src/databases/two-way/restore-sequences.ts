@@ -39,7 +39,7 @@ export async function restoreSequences(
   }
   if (!isNoticed && outcomes.length === 0) return;
   const fact = `${database.label} seems to have been restored, so a sequence may have reused ids`;
-  const risk = "a row that was inserted since then replaces the other database's row with that id";
+  const risk = 'rejected() lists each row whose id the other database has too';
   logger.warn({}, [fact, risk, ...outcomes].join('; '));
 }
 

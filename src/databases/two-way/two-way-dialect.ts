@@ -7,6 +7,7 @@ import { postgresDialect } from '../postgres/target/postgres-dialect.ts';
 import type { PostgresColumn } from '../postgres/target/postgres-schema.ts';
 import type { SqlDatabase } from '../shared/sql-database.ts';
 import type { SinkDialect } from '../sink/dialect.ts';
+import type { JudgingRules } from './row-version.ts';
 import { VersionArbiter } from './version-arbiter.ts';
 
 /** It is normal that a batch gives way to the application, so only a long wait is an error. */
@@ -15,13 +16,13 @@ const RETRY = { firstMs: 10, maxMs: 500 };
 
 export function twoWayDialect(
   database: SqlDatabase,
-  isFromPrimary: boolean,
+  rules: JudgingRules,
   clock: Clock,
 ): SinkDialect<PostgresColumn> {
   // Rows in the format of `copy` have no versions.
   const { packCopied: _, ...dialect } = postgresDialect(
     database,
-    (connection, rows) => new VersionArbiter(connection, rows, isFromPrimary),
+    (connection, rows) => new VersionArbiter(connection, rows, rules),
   );
   return {
     ...dialect,

@@ -1,4 +1,4 @@
-// Chooses the incoming rows that win against those of the target, and stores their versions.
+// Writes the incoming rows that win against those of the target, and stores their versions.
 //
 // The application writes the same rows meanwhile, and each of its writes locks the version of its
 // row. So the winners are chosen twice: first without locks, which spares the application the rows
@@ -6,51 +6,84 @@
 import type { Row } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { PostgresColumn } from '../postgres/target/postgres-schema.ts';
+import { usualText } from '../postgres/usual-text.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
-import { SCHEMA } from '../shared/sql-text.ts';
-import type { ConflictArbiter, RowWriter, TableStep } from '../sink/dialect.ts';
-import { compareVersions, type RowState, wins } from './row-version.ts';
-import { hashKey, keyClauses, readRowStates, VERSIONS } from './version-table.ts';
+import { list, quoteName, SCHEMA } from '../shared/sql-text.ts';
+import type {
+  ArbitratedBatch,
+  ConflictArbiter,
+  RowRefusal,
+  RowWriter,
+  TableStep,
+  WriteFault,
+} from '../sink/dialect.ts';
+import { writeKeepingReferences } from './keep-references.ts';
+import {
+  compareVersions,
+  type JudgingRules,
+  judge,
+  mergeStates,
+  newOrigin,
+  type RowState,
+  takenFromLoser,
+} from './row-version.ts';
+import { hashKey, keyClauses, readRowStates, VERSIONS, widthOf } from './version-table.ts';
 import { IS_APPLYING } from './version-triggers.ts';
 import type { VersionedChange } from './versioned-source.ts';
 
 type VersionedStep = TableStep<PostgresColumn>;
+type VersionedRefusal = RowRefusal<PostgresColumn>;
 
 /** A batch gives way long before the server would end a deadlock by aborting the application. */
 const BEGIN_APPLYING = `set local lock_timeout = '100ms'; set local ${IS_APPLYING} = 'yes'`;
+
+const COLLISION: WriteFault = {
+  kind: 'value',
+  code: 'ERR_KEY_COLLISION',
+  message:
+    'the databases have used this key independently, and may mean different rows; ' +
+    'give one row another key, delete it, or make both equal',
+};
 
 /** It serves one transaction. */
 export class VersionArbiter implements ConflictArbiter<PostgresColumn> {
   readonly #connection: SqlConnection;
   readonly #writer: RowWriter<PostgresColumn>;
-  readonly #isFromPrimary: boolean;
+  readonly #rules: JudgingRules;
   readonly #incoming = new Map<Row, RowState | undefined>();
+  /** The rows that differed from the target's at the first look. */
+  readonly #different = new Set<Row>();
+  /** The state that each row gets once it is written. */
+  readonly #outcomes = new Map<Row, RowState>();
+  readonly #collisions: VersionedRefusal[] = [];
 
-  constructor(
-    connection: SqlConnection,
-    writer: RowWriter<PostgresColumn>,
-    isFromPrimary: boolean,
-  ) {
+  constructor(connection: SqlConnection, writer: RowWriter<PostgresColumn>, rules: JudgingRules) {
     this.#connection = connection;
     this.#writer = writer;
-    this.#isFromPrimary = isFromPrimary;
+    this.#rules = rules;
   }
 
-  async choose(
-    steps: readonly VersionedStep[],
-    changes: readonly VersionedChange[],
-  ): Promise<readonly VersionedStep[]> {
+  async write(batch: ArbitratedBatch<PostgresColumn>): Promise<readonly VersionedRefusal[]> {
+    const changes: readonly VersionedChange[] = batch.changes;
     for (const change of changes) {
       if (change.type === 'truncate') continue;
       this.#incoming.set(change.type === 'put' ? change.row : change.key, change.state);
     }
-    if (steps.length > 0) await this.#connection.query(BEGIN_APPLYING);
-    const chosen: VersionedStep[] = [];
-    for (const step of steps) {
+    if (batch.steps.length > 0) await this.#connection.query(BEGIN_APPLYING);
+    const steps: VersionedStep[] = [];
+    for (const step of batch.steps) {
       const candidates = await this.#findCandidates(step);
-      if (candidates.rows.length > 0) chosen.push(await this.#lockWinners(candidates));
+      if (candidates.rows.length > 0) steps.push(await this.#lockWinners(candidates));
     }
-    return chosen;
+    const refusals = await writeKeepingReferences(this.#connection, { ...batch, steps });
+    const refused = new Set(refusals.map(({ row }) => row));
+    for (const step of steps) {
+      const rows = step.rows.filter((row) => !refused.has(row));
+      await this.#record({ ...step, rows });
+      // The source lacks the values that a mixed row has kept.
+      await this.#sendBack({ ...step, rows: rows.filter((row) => !this.#incoming.has(row)) });
+    }
+    return refusals.concat(this.#collisions);
   }
 
   #stateOf(row: Row): RowState {
@@ -60,19 +93,44 @@ export class VersionArbiter implements ConflictArbiter<PostgresColumn> {
   }
 
   async #findCandidates(step: VersionedStep): Promise<VersionedStep> {
-    const different = new Set(await this.#writer.findDifferent(step));
-    const states = await readRowStates(this.#connection, step.table, step.rows);
-    const rows: Row[] = [];
-    const losers: Row[] = [];
+    const { table, type } = step;
+    for (const row of await this.#writer.findDifferent(step)) this.#different.add(row);
+    const states = await readRowStates(this.#connection, table, step.rows);
+    const names = table.columns.map(({ name }) => name);
+    const [rows, losers, shared, strangers]: [Row[], Row[], Row[], Row[]] = [[], [], [], []];
     for (const [at, row] of step.rows.entries()) {
       const incoming = this.#stateOf(row);
       const local = states[at];
       if (local === undefined) continue;
-      if (!different.has(row) && compareVersions(incoming, local) <= 0) continue;
-      (wins(incoming, local, this.#isFromPrimary) ? rows : losers).push(row);
+      const isDifferent = this.#different.has(row);
+      if (!isDifferent && compareVersions(incoming, local) <= 0) {
+        const isKnown = local.isRecorded && [0n, incoming.origin].includes(local.origin);
+        if (type === 'put' && !isKnown) shared.push(row);
+        continue;
+      }
+      const verdict = judge(incoming, local, isDifferent, this.#rules);
+      if (verdict === 'collision') {
+        this.#collisions.push({ table, type, row, fault: COLLISION });
+        if (type === 'put' && local.isPresent && !local.isRecorded) strangers.push(row);
+      } else if (verdict === 'take' || takenFromLoser(local, incoming, names).length > 0) {
+        rows.push(row);
+      } else losers.push(row);
     }
+    await this.#setOrigins({ ...step, rows: shared }, '0', '0');
+    const own = newOrigin(!this.#rules.isFromPrimary);
+    await this.#setOrigins({ ...step, rows: strangers }, own, `coalesce(v.origin, ${own})`);
     await this.#sendBack({ ...step, rows: losers });
     return { ...step, rows };
+  }
+
+  /** `first` is for a key without a version, and `later` for one that has the version `v`. */
+  async #setOrigins({ rows, table }: VersionedStep, first: string, later: string): Promise<void> {
+    if (rows.length === 0) return;
+    const { from, key, tab, values } = keyClauses(table, rows);
+    const text = `insert into ${VERSIONS} as v (tab, key_hash, origin)
+      select ${tab}, ${hashKey(key)}, ${first} from ${from}
+      on conflict (tab, key_hash) do update set origin = ${later}`;
+    await this.#connection.query(text, values);
   }
 
   /**
@@ -87,36 +145,85 @@ export class VersionArbiter implements ConflictArbiter<PostgresColumn> {
   }
 
   /** It locks a row before its version, as a write of the application does. */
-  async #lockWinners(step: VersionedStep): Promise<VersionedStep> {
-    const { rows, table } = step;
+  async #lock({ rows, table }: VersionedStep): Promise<readonly RowState[]> {
     const { from, key, row: own, tab, values, version } = keyClauses(table, rows);
     const lock = (query: string) =>
       `select count(*) from ${from}, lateral (${query} for no key update) locked`;
     const statements = [
       lock(own),
-      `insert into ${VERSIONS} (tab, key_hash) select ${tab}, ${hashKey(key)} from ${from}
-        on conflict do nothing`,
+      `insert into ${VERSIONS} (tab, key_hash, origin)
+        select ${tab}, ${hashKey(key)}, null from ${from} on conflict do nothing`,
       lock(version),
     ];
     for (const text of statements) await this.#connection.query(text, values);
-    const states = await readRowStates(this.#connection, table, rows);
-    const isWinner = (row: Row, local: RowState | undefined) =>
-      local !== undefined && wins(this.#stateOf(row), local, this.#isFromPrimary);
-    return { ...step, rows: rows.filter((row, at) => isWinner(row, states[at])) };
+    return readRowStates(this.#connection, table, rows);
   }
 
-  async record(steps: readonly VersionedStep[], refused: ReadonlySet<Row>): Promise<void> {
-    for (const { rows: all, table } of steps) {
-      const rows = all.filter((row) => !refused.has(row));
-      const numbers = (['major', 'minor'] as const).map((part) =>
-        rows.map((row) => String(this.#stateOf(row)[part])),
-      );
-      const { from, key, tab, values } = keyClauses(table, rows, numbers);
-      const { length } = table.key;
-      const text = `insert into ${VERSIONS} (tab, key_hash, major, minor)
-        select ${tab}, ${hashKey(key)}, x.c${length}::bigint, x.c${length + 1}::bigint from ${from}
-        on conflict (tab, key_hash) do update set major = excluded.major, minor = excluded.minor`;
-      await this.#connection.query(text, values);
+  async #lockWinners(step: VersionedStep): Promise<VersionedStep> {
+    const { table, type } = step;
+    const states = await this.#lock(step);
+    const names = table.columns.map(({ name }) => name);
+    const lacking = table.stored.columns.flatMap(({ name }) => (names.includes(name) ? [] : name));
+    const rows: Row[] = [];
+    const mixed = new Map<Row, readonly string[]>();
+    for (const [at, row] of step.rows.entries()) {
+      const sent = this.#stateOf(row);
+      const incoming = { ...sent, undecided: [...sent.undecided, ...lacking] };
+      const local = states[at];
+      if (local === undefined) continue;
+      const isDifferent = this.#different.has(row) || local.isPresent !== incoming.isPresent;
+      const verdict = judge(incoming, local, isDifferent, this.#rules);
+      if (verdict === 'collision') {
+        this.#collisions.push({ table, type, row, fault: COLLISION });
+        continue;
+      }
+      const [winner, loser] = verdict === 'take' ? [incoming, local] : [local, incoming];
+      const taken = isDifferent ? takenFromLoser(winner, loser, names) : [];
+      if (verdict === 'keep' && taken.length === 0) continue;
+      this.#outcomes.set(row, mergeStates(winner, loser));
+      const kept = verdict === 'take' ? taken : names.filter((name) => !taken.includes(name));
+      if (taken.length > 0) mixed.set(row, kept);
+      else rows.push(row);
     }
+    return { ...step, rows: rows.concat(await this.#mix(step, mixed)) };
+  }
+
+  /** Returns each row with the target's values in its listed columns. */
+  async #mix(step: VersionedStep, kept: ReadonlyMap<Row, readonly string[]>): Promise<Row[]> {
+    if (kept.size === 0) return [];
+    const { columns, sql } = step.table;
+    const rows = [...kept.keys()];
+    const { from, isRow, values } = keyClauses(step.table, rows);
+    const texts = list(columns, ({ name, type }) => usualText(type, `t.${quoteName(name)}`));
+    const text = `select own.* from ${from},
+      lateral (select ${texts} from ${sql} t where ${isRow} offset 0) own order by x.n`;
+    const stored = (await this.#connection.query(text, values)).rows;
+    return rows.map((row, n) => {
+      const own = columns.flatMap(({ from, name }, at) =>
+        !from.isKey && kept.get(row)?.includes(name) ? [[name, stored[n]?.[at] ?? null]] : [],
+      );
+      const mixed: Row = { ...row, ...Object.fromEntries(own) };
+      this.#outcomes.set(mixed, this.#outcomes.get(row) ?? this.#stateOf(row));
+      return mixed;
+    });
+  }
+
+  async #record({ rows, table }: VersionedStep): Promise<void> {
+    if (rows.length === 0) return;
+    const states = rows.map((row) => this.#outcomes.get(row) ?? this.#stateOf(row));
+    const fields = [
+      states.map(({ major }) => String(major)),
+      states.map(({ minor }) => String(minor)),
+      states.map(({ origin }) => String(origin ?? 0n)),
+      states.map(({ undecided }) => (undecided.length === 0 ? null : JSON.stringify(undecided))),
+    ];
+    const { from, key, tab, values } = keyClauses(table, rows, fields);
+    const types = ['bigint', 'bigint', 'bigint', 'jsonb'];
+    const casts = list(types, (type, at) => `x.c${table.key.length + at}::${type}`);
+    const names = ['major', 'minor', 'origin', 'undecided', 'width'];
+    const text = `insert into ${VERSIONS} (tab, key_hash, ${names.join()})
+      select ${tab}, ${hashKey(key)}, ${casts}, ${widthOf(tab)} from ${from}
+      on conflict (tab, key_hash) do update set ${list(names, (it) => `${it} = excluded.${it}`)}`;
+    await this.#connection.query(text, values);
   }
 }

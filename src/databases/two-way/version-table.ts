@@ -2,17 +2,42 @@
 import type { ColumnValue, Row } from '../../contracts/index.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
 import { list, quoteName, quoteText, SCHEMA, unnest } from '../shared/sql-text.ts';
+import { TWO_WAY_PREFIX } from '../sink/registry.ts';
 import type { RowState } from './row-version.ts';
 
 export const VERSIONS: string = `${SCHEMA}.row_version`;
 
 /** A key may be longer than an entry of an index can be, so its hash is stored. */
-export const CREATE_VERSIONS: string = `create table if not exists ${VERSIONS} (
+const CREATE_TABLE = `create table if not exists ${VERSIONS} (
   tab text not null,
   key_hash bytea not null,
   major bigint not null default 0,
   minor bigint not null default 0,
   primary key (tab, key_hash))`;
+
+/** Selects the tables that two-way streams read. */
+export const FOLLOWED_TABLES: string = `select unnest(tables) from ${SCHEMA}.reader
+  where starts_with(stream, ${quoteText(TWO_WAY_PREFIX)})`;
+
+/**
+ * `width` is the number of the table's last column at the time of the write, and `undecided` lists
+ * further columns that the write lacked. 0.8.0 has made the rows of its tables equal without
+ * recording that, so each of those tables gets an entry without a hash: the origin of all its keys.
+ */
+const ADD_ORIGINS = `do $$ begin
+  if not exists (select from pg_attribute
+      where attrelid = '${VERSIONS}'::regclass and attname = 'origin') then
+    alter table ${VERSIONS} add origin bigint default 0, add width smallint, add undecided jsonb;
+    insert into ${VERSIONS} (tab, key_hash) select distinct tab, ''::bytea
+      from (${FOLLOWED_TABLES}) followed (tab);
+  end if; end $$`;
+
+export const CREATE_VERSIONS: readonly string[] = [CREATE_TABLE, ADD_ORIGINS];
+
+/** `tab` is an expression for the name of a table. */
+export function widthOf(tab: string): string {
+  return `(select relnatts from pg_class where oid = to_regclass(${tab}))`;
+}
 
 /** `key` is an expression for an array of texts, as the change records have it. */
 export function hashKey(key: string): string {
@@ -32,6 +57,8 @@ export interface KeyClauses {
   /** Expressions for the name of the table, and for the key as a change record has it. */
   readonly tab: string;
   readonly key: string;
+  /** The condition for the row `t` that has the key. */
+  readonly isRow: string;
   /**
    * Subqueries for the row of the table, and for its version. In a join, the planner would compare
    * each key with each version as long as it takes the table of versions for small.
@@ -56,8 +83,9 @@ export function keyClauses(
     values,
     tab,
     key,
+    isRow,
     row: `select from ${table.sql} t where ${isRow} offset 0`,
-    version: `select major, minor from ${VERSIONS}
+    version: `select major, minor, origin, width, undecided from ${VERSIONS}
       where tab = ${tab} and key_hash = ${hashKey(key)} offset 0`,
   };
 }
@@ -69,12 +97,22 @@ export async function readRowStates(
   rows: readonly Row[],
 ): Promise<readonly RowState[]> {
   if (rows.length === 0) return [];
-  const { from, row, values, version } = keyClauses(table, rows);
-  const text = `select v.major, v.minor, exists (${row})
+  const { from, row, tab, values, version } = keyClauses(table, rows);
+  const text = `select v.major, v.minor, exists (${row}), v.origin,
+      (select origin from ${VERSIONS} where tab = ${tab} and key_hash = ''), v.undecided,
+      case when v.width < ${widthOf(tab)} then (select json_agg(attname) from pg_attribute
+        where attrelid = to_regclass(${tab}) and attnum > v.width and not attisdropped) end
     from ${from} left join lateral (${version}) v on true order by x.n`;
-  return (await connection.query(text, values)).rows.map(([major, minor, isPresent]) => ({
-    major: BigInt(major ?? 0),
-    minor: BigInt(minor ?? 0),
-    isPresent: isPresent === 't',
-  }));
+  const { rows: found } = await connection.query(text, values);
+  return found.map(([major, minor, isPresent, own, ofTable, ...undecided]) => {
+    const origin = own ?? ofTable ?? undefined;
+    return {
+      major: BigInt(major ?? 0),
+      minor: BigInt(minor ?? 0),
+      isPresent: isPresent === 't',
+      origin: origin === undefined ? undefined : BigInt(origin),
+      isRecorded: own !== null,
+      undecided: undecided.flatMap((names): readonly string[] => JSON.parse(names ?? '[]')),
+    };
+  });
 }

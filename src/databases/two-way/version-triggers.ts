@@ -8,9 +8,8 @@ import type { CatalogTable } from '../postgres/catalog.ts';
 import { quoteBody } from '../postgres/source/trigger-ddl.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
 import { hashText, list, quoteName, quoteText, SCHEMA } from '../shared/sql-text.ts';
-import { TWO_WAY_PREFIX } from '../sink/registry.ts';
-import { nextVersion, type TwoWayRule } from './row-version.ts';
-import { CREATE_VERSIONS, hashKey, VERSIONS } from './version-table.ts';
+import { newOrigin, nextVersion, type TwoWayRule } from './row-version.ts';
+import { CREATE_VERSIONS, FOLLOWED_TABLES, hashKey, VERSIONS, widthOf } from './version-table.ts';
 
 export interface TwoWayRole {
   readonly rule: TwoWayRule;
@@ -38,9 +37,11 @@ function functionBody({ key, name, schema, sql }: CatalogTable, role: TwoWayRole
 begin
   if tg_op = 'INSERT' then
     if to_regclass('${VERSIONS}') is not null then
-      insert into ${VERSIONS} as v (tab, key_hash, major, minor)
-      values (new.tab, ${hashKey('new.key')}, ${first.join(', ')})
-      on conflict (tab, key_hash) do update set (major, minor) = (${next.join(', ')});
+      insert into ${VERSIONS} as v (tab, key_hash, major, minor, origin, width)
+      values (new.tab, ${hashKey('new.key')}, ${first.join(', ')},
+        ${newOrigin(role.isPrimary)}, ${widthOf('new.tab')})
+      on conflict (tab, key_hash) do update set (major, minor) = (${next.join(', ')}),
+        origin = coalesce(v.origin, excluded.origin), width = excluded.width, undecided = null;
     end if;
   elsif tg_table_schema = ${quoteText(schema)} and tg_table_name = ${quoteText(name)} then
     if current_setting('transaction_isolation') in ('repeatable read', 'serializable') then
@@ -63,7 +64,7 @@ export function createVersionTriggers(table: CatalogTable, role: TwoWayRole): re
   const call = `${SCHEMA}.${functionName(sql)}()`;
   const trigger = `coxswain_${functionName(sql)}`;
   return [
-    CREATE_VERSIONS,
+    ...CREATE_VERSIONS,
     `drop function if exists ${call} cascade`,
     `create function ${call} returns trigger language plpgsql security definer
       set search_path = pg_catalog, pg_temp set datestyle = 'ISO, YMD' set timezone = 'UTC'
@@ -81,7 +82,8 @@ export function createVersionTriggers(table: CatalogTable, role: TwoWayRole): re
 }
 
 const IS_INTACT = `
-  select to_regclass('${VERSIONS}') is not null and 2 = (
+  select to_regclass('${VERSIONS}') is not null and exists (select from pg_attribute
+    where attrelid = to_regclass('${VERSIONS}') and attname = 'origin') and 2 = (
     select count(*) from pg_trigger t join pg_proc p on p.oid = t.tgfoid
     where t.tgrelid in (x.oid, to_regclass('${SCHEMA}.change')) and t.tgenabled in ('O', 'A')
       and p.prosrc = x.body)
@@ -105,9 +107,7 @@ const FUNCTIONS = `select proname from pg_proc
 export async function dropUnusedVersions(connection: SqlConnection): Promise<void> {
   const select = async (text: string) => (await connection.query(text)).rows.map(String);
   const [hasReaders] = await select(`select to_regclass('${SCHEMA}.reader') is not null`);
-  const followed = `select unnest(tables) from ${SCHEMA}.reader
-    where starts_with(stream, ${quoteText(TWO_WAY_PREFIX)})`;
-  const tables = hasReaders === 't' ? await select(followed) : [];
+  const tables = hasReaders === 't' ? await select(FOLLOWED_TABLES) : [];
   const kept = new Set(tables.map(functionName));
   for (const name of await select(FUNCTIONS)) {
     if (!kept.has(name)) await connection.query(`drop function ${SCHEMA}.${name}() cascade`);

@@ -234,6 +234,10 @@ const SPECIAL: Readonly<Record<string, ColumnType>> = {
   // The target has a check that refuses values from 1,000.
   checked: type('number', 'integer | int | integer', ['1', '999', '1000'], { isSpecial: true }),
   tenant: type('number', 'integer | int | integer', ['1', '1', '2'], { isSpecial: true }),
+  // PostgreSQL has text in place of these bytes, which needs a converter.
+  'bytes of text': type('bytes', 'text | blob | blob', ['\\x', '\\x5c783431', '\\xc3a4'], {
+    isSpecial: true,
+  }),
   'large blob': type('bytes', 'bytea | longblob | blob', [`\\x${'c3'.repeat(LARGE)}`], {
     isSpecial: true,
   }),

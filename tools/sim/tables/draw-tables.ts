@@ -174,11 +174,14 @@ class TableDrawer {
 
   #specialColumns(traits: readonly Trait[]): readonly Column[] {
     const dice = this.#dice;
+    const { from, target, to } = this.#outline;
+    const mayBeAmbiguous = target === 'same schema' && to === 'postgres' && from !== 'postgres';
     const types = [
       ...(traits.includes('stamp trigger') ? ['stamp'] : []),
       ...(traits.includes('where') ? ['tenant'] : []),
       ...(dice.chance(0.08) ? ['generated'] : []),
       ...(dice.chance(0.06) && this.#outline.target === 'same schema' ? ['checked'] : []),
+      ...(mayBeAmbiguous && dice.chance(0.4) ? ['bytes of text'] : []),
       ...(dice.chance(0.004) ? [dice.pick(['large blob', 'large text'])] : []),
     ];
     return [...types.map((type) => this.#column(type, true)), ...this.#timeColumn()];

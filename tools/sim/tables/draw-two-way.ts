@@ -34,7 +34,9 @@ export function drawTwoWayPlan(seed: number): Plan {
     .map(fitTable);
   const twoWay = dice.pick(['newerWins', 'primaryWins'] as const);
   const pollMs = dice.pick([1, 10, 100]);
-  return { ...outline, twoWay, pollMs, tables, steps: drawSteps(dice, tables) };
+  const steps = drawSteps(dice, tables);
+  const resolved = dice.chance(0.5) ? (['resolved collisions'] as const) : [];
+  return { ...outline, settings: [...settings, ...resolved], twoWay, pollMs, tables, steps };
 }
 
 function fitTable(table: Table): Table {

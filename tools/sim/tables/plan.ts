@@ -110,6 +110,7 @@ export interface Step {
 /**
  * - `extremes`: the source has values that some targets cannot hold.
  * - `old charset`: the pools for MariaDB and MySQL use three bytes for a character.
+ * - `resolved collisions`: in two-way tables, one of two rows with the same key wins.
  */
 export const SETTINGS = [
   'plain source role',
@@ -119,6 +120,7 @@ export const SETTINGS = [
   'notify',
   'extremes',
   'old charset',
+  'resolved collisions',
 ] as const;
 export type Setting = (typeof SETTINGS)[number];
 

@@ -3,6 +3,8 @@
 // After `caughtUp`, both databases must have the same rows. The judge also knows which rows, if
 // it knows what each side had received: if one side alone has written, or if the replication was
 // stopped. It then applies the rule for conflicts to its own list of the writes.
+//
+// Whatever is rejected, no foreign key is broken, and rows that have only their key in common stay.
 import type { TwoWayRejectedRow, TwoWaySync } from 'coxswain/databases';
 import { Application } from './application.ts';
 import { SchemaWriter, type Side } from './create-schema.ts';
@@ -38,6 +40,9 @@ export class TwoWayRun {
   #hasLeaked = false;
   #hasStarted = false;
   #hasSettled = false;
+  /** By side, the last values of each key that no check has seen yet. */
+  readonly #fresh = { source: new Map<string, RowWrite>(), target: new Map<string, RowWrite>() };
+  readonly #seen = new Set<string>();
 
   constructor(world: World, library: Library) {
     this.#world = world;
@@ -91,6 +96,11 @@ export class TwoWayRun {
     if (this.#sync !== undefined) return this.#sync;
     if (!this.#hasStarted) {
       this.#agreed = new Map([...(await this.#read('target')), ...(await this.#read('source'))]);
+      for (const side of SIDES) {
+        for (const [key, { values }] of await this.#read(side)) {
+          this.#fresh[side].set(key, { side, values });
+        }
+      }
     }
     this.#hasStarted = true;
     for (const { line } of [source, target]) line.spare();
@@ -101,11 +111,14 @@ export class TwoWayRun {
       throw new Error('two-way tables need PostgreSQL');
     };
     trace('syncTwoWay()');
+    const log = (_: unknown, message: string) => trace(`  logged: ${message}`);
     const starting = this.#library.syncTwoWay({
       primary: open('source'),
       secondary: open('target'),
       tables: tables.map(({ name }) => name),
       conflicts: plan.twoWay ?? 'newerWins',
+      ...(this.#world.has('resolved collisions') && { collisions: 'resolve' }),
+      logger: { debug: () => undefined, info: () => undefined, warn: log, error: log },
       pollMs: plan.pollMs,
       notify: this.#world.has('notify'),
     });
@@ -147,6 +160,8 @@ export class TwoWayRun {
     const after = await this.#read(side);
     for (const key of new Set([...before.keys(), ...after.keys()])) {
       if (before.get(key)?.writer === after.get(key)?.writer) continue;
+      if (!this.#seen.has(key))
+        this.#fresh[side].set(key, { side, values: after.get(key)?.values });
       const rival = this.#winners.get(key)?.side;
       if (rival !== undefined && rival !== side) this.#world.count('two-way conflicts');
       const isBeaten = this.#world.plan.twoWay === 'primaryWins' && rival === 'source';
@@ -172,14 +187,27 @@ export class TwoWayRun {
       throw new Broken('wrong verdict', `caughtUp resolves with ${rejected.length} rejected rows`);
     }
     const [primary, secondary] = [await this.#read('source'), await this.#read('target')];
-    const excused = world.tables.filter((table) => isInConflict(table, rejected));
+    const mayCollide = !world.has('resolved collisions');
+    const excused = world.tables.filter((table) => isInConflict(table, rejected, mayCollide));
+    await this.#checkReferences();
+    const { source: own, target: others } = this.#fresh;
+    const contested = mayCollide ? [...own.keys()].filter((key) => others.has(key)) : [];
+    for (const key of isKnown ? contested : []) {
+      const wanted = [own.get(key)?.values, others.get(key)?.values];
+      if (wanted.includes(undefined)) continue;
+      if (primary.get(key)?.values !== wanted[0] || secondary.get(key)?.values !== wanted[1]) {
+        throw new Broken('rows differ', `one of two rows with the key ${key} is lost`);
+      }
+      world.count('two-way collisions', Number(wanted[0] !== wanted[1]));
+    }
     const isExcused = (key: string) => excused.some(({ name }) => key.startsWith(`${name} (`));
     const agreed = isKnown && isSettled ? this.#agreed : undefined;
     const all = [primary, secondary, agreed ?? new Map(), this.#winners];
     for (const key of new Set(all.flatMap((rows) => [...rows.keys()]))) {
       if (isExcused(key)) continue;
       const [one, other] = [primary.get(key)?.values, secondary.get(key)?.values];
-      const expected = agreed ? (this.#winners.get(key) ?? agreed.get(key))?.values : one;
+      const isDecided = agreed !== undefined && !contested.includes(key);
+      const expected = isDecided ? (this.#winners.get(key) ?? agreed.get(key))?.values : one;
       if (one === expected && other === expected) continue;
       const found = [expected, one, other].map((values) => shorten(values ?? 'nothing', 200));
       const sides = `the primary has ${found[1]}, and the secondary ${found[2]}`;
@@ -188,9 +216,35 @@ export class TwoWayRun {
     world.count(agreed ? 'two-way checks with known winners' : 'two-way checks of equality');
     this.#agreed = rejected.length === 0 ? primary : undefined;
     this.#winners.clear();
+    for (const fresh of [own, others]) {
+      for (const key of fresh.keys()) this.#seen.add(key);
+      fresh.clear();
+    }
     this.#writers.clear();
     this.#hasLeaked = false;
     this.#hasSettled = true;
+  }
+
+  async #checkReferences(): Promise<void> {
+    const world = this.#world;
+    const name = (table: Table) => quote('postgres', table);
+    for (const table of world.tables) {
+      for (const { columns, parent: id } of table.references) {
+        const parent = world.table(id);
+        if (parent === undefined) continue;
+        const own = `(${quoteAll('postgres', columnsOf(table, columns))})`;
+        const key = quoteAll('postgres', columnsOf(parent, parent.key));
+        const text = `select 1 from ${name(table)}
+          where ${own} is not null and ${own} not in (select ${key} from ${name(parent)})`;
+        for (const side of SIDES) {
+          if ((await world[side].admin.select(text)).length === 0) continue;
+          throw new Broken(
+            'rows differ',
+            `${table.name} has a row without a parent in the ${side}`,
+          );
+        }
+      }
+    }
   }
 
   async #uninstall(): Promise<void> {
@@ -206,13 +260,23 @@ export class TwoWayRun {
   }
 }
 
-/** Two winners with the same unique value block each other, so both databases must reject a row. */
-function isInConflict(table: Table, rejected: readonly TwoWayRejectedRow[]): boolean {
+/**
+ * Two changes block each other by a unique value, a foreign key or their key, so both databases
+ * must reject a row. The rows that depend on those may be rejected by one database alone.
+ */
+function isInConflict(
+  table: Table,
+  rejected: readonly TwoWayRejectedRow[],
+  mayCollide: boolean,
+): boolean {
   const own = rejected.filter((row) => row.table === table.name);
   const [first] = own;
   if (first === undefined) return false;
-  const isMutual = own.some(({ rejectedBy }) => rejectedBy !== first.rejectedBy);
-  if (isMutual && own.every(({ code }) => code === '23505')) return true;
+  const codes = ['23505', '23503', ...(mayCollide ? ['ERR_KEY_COLLISION'] : [])];
+  const causes =
+    own.every(({ code }) => code === '23505') && table.references.length === 0 ? own : rejected;
+  const isMutual = causes.some(({ rejectedBy }) => rejectedBy !== first.rejectedBy);
+  if (isMutual && own.every(({ code }) => codes.includes(code))) return true;
   const row = `${table.name} ${JSON.stringify(first.key)}`;
   throw new Broken('valid row rejected', `${row}: ${first.message}`);
 }

@@ -44,7 +44,10 @@ export function literal(kind: Kind, column: Column, value: Value): string {
 export function selectList(kind: Kind, columns: readonly Column[]): string {
   const isShortened = (column: Column) =>
     dialectOf(kind) === 'mysql' && typeOf(column).family === 'float';
-  const select = (column: Column) => quote(kind, column) + (isShortened(column) ? ' + 0e0' : '');
+  const select = (column: Column) =>
+    kind === 'postgres' && column.type === 'bytes of text'
+      ? `convert_to(${quote(kind, column)}, 'UTF8')`
+      : quote(kind, column) + (isShortened(column) ? ' + 0e0' : '');
   return columns.map((column, at) => `${select(column)} as v${at}`).join(', ');
 }
 

@@ -45,6 +45,12 @@ function optionsOf(kind: Kind, table: Table): string | TableOptions {
   return { from: table.name, where };
 }
 
+function convertersOf(tables: readonly Table[]): Readonly<Record<string, 'utf8Text'>> {
+  const columns = tables.flatMap((table) => table.columns);
+  const names = columns.flatMap(({ name, type }) => (type === 'bytes of text' ? name : []));
+  return Object.fromEntries(names.map((name) => [name, 'utf8Text']));
+}
+
 function inTime<T>(name: string, call: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => reject(new Broken('call hangs', name)), MAX_WAIT_MS);
@@ -63,6 +69,8 @@ export class Stream {
   #complaint = '';
   /** Whether the library has refused the source's blind spot, which is accepted from then on. */
   #isSwept = false;
+  /** The same for an ambiguous pair of types, whose meaning is named from then on. */
+  #hasConverters = false;
 
   constructor(world: World, library: Library) {
     this.#world = world;
@@ -91,6 +99,7 @@ export class Stream {
       ...(world.has('named stream') && { name: 'search' }),
       ...(world.has('notify') && { notify: true }),
       ...(world.has('timestamps') && { capture: 'timestamps' as const }),
+      ...(this.#hasConverters && { convert: convertersOf(world.listed) }),
       ...(this.#isSwept && { sweepMs: HOUR_MS }),
       ...(world.plan.target === 'createTables' && { createTables: true }),
       ...this.#once,
@@ -150,6 +159,11 @@ export class Stream {
         if (world.hasBlindSpot && !this.#isSwept && message.includes('the option sweepMs')) {
           this.#isSwept = true;
           world.count('blind spots accepted');
+          continue;
+        }
+        if (!this.#hasConverters && message.includes("'utf8Text'")) {
+          this.#hasConverters = true;
+          world.count('meanings named');
           continue;
         }
         const side =

@@ -1,0 +1,191 @@
+// Keeps the foreign keys of two-way tables true. Rows are written as a replica, for which
+// PostgreSQL checks none. So a batch is checked once it is written, and is written again without
+// the changes that have broken a key. Those are rejected.
+import type { ColumnValue, Row } from '../../contracts/index.ts';
+import type { PostgresColumn } from '../postgres/target/postgres-schema.ts';
+import { readProgress } from '../shared/copy-progress.ts';
+import type { SqlConnection } from '../shared/sql-database.ts';
+import { list, quoteName, quoteText, unnest } from '../shared/sql-text.ts';
+import type { ArbitratedBatch, RowRefusal, TableStep } from '../sink/dialect.ts';
+import type { TargetTable } from '../sink/schema.ts';
+import { runAsync } from '../sink/work.ts';
+import { hashKey, keyClauses, VERSIONS } from './version-table.ts';
+
+type CheckedBatch = ArbitratedBatch<PostgresColumn>;
+type CheckedStep = TableStep<PostgresColumn>;
+type BrokenRow = RowRefusal<PostgresColumn>;
+
+interface GuardedKey {
+  readonly name: string;
+  /** Quoted. */
+  readonly childSql: string;
+  readonly parentSql: string;
+  /** Undefined for a table that is not replicated. */
+  readonly child: TargetTable<PostgresColumn> | undefined;
+  readonly parent: TargetTable<PostgresColumn> | undefined;
+  readonly columns: readonly (readonly [child: string, parent: string, parentType: string])[];
+}
+
+/** Returns the rows of a step that break a key, once the batch is written. */
+interface ReferenceCheck {
+  readonly step: CheckedStep;
+  readonly message: string;
+  findBroken(): Promise<readonly Row[]>;
+}
+
+/** A key that is `not valid` may be broken already, and does not stop a restore. */
+const REFERENCES = `
+  select k.conname, k.conrelid::regclass, k.confrelid::regclass,
+    array_position(tables, k.conrelid::regclass), array_position(tables, k.confrelid::regclass), (
+      select json_agg(json_build_array(c.attname, p.attname, format_type(p.atttypid, p.atttypmod)))
+      from unnest(k.conkey, k.confkey) as x(own, other)
+        join pg_attribute c on c.attrelid = k.conrelid and c.attnum = x.own
+        join pg_attribute p on p.attrelid = k.confrelid and p.attnum = x.other)
+  from pg_constraint k, (select array(
+    select to_regclass(name) from unnest($1::text[]) name) as tables) t
+  where k.contype = 'f' and k.convalidated and k.conparentid = 0
+    and array[k.conrelid, k.confrelid]::regclass[] && tables`;
+
+/** Each round may only find the next link of a chain. After so many, whole steps are rejected. */
+const MAX_ROUNDS = 20;
+const MAX_WAITING_ROWS = 10_000;
+
+export async function writeKeepingReferences(
+  connection: SqlConnection,
+  batch: CheckedBatch,
+): Promise<readonly BrokenRow[]> {
+  const checks = batch.steps.length === 0 ? [] : await planChecks(connection, batch);
+  if (checks.length === 0) return runAsync(batch.write(batch.steps));
+  const broken = new Map<Row, BrokenRow>();
+  await connection.query('savepoint references_kept');
+  for (let round = 1; ; round++) {
+    const steps = batch.steps
+      .map((step) => ({ ...step, rows: step.rows.filter((row) => !broken.has(row)) }))
+      .filter(({ rows }) => rows.length > 0);
+    const refusals = await runAsync(batch.write(steps));
+    const unwritten = new Set([...broken.keys(), ...refusals.map(({ row }) => row)]);
+    const before = broken.size;
+    for (const { findBroken, message, step } of checks) {
+      const found = (await findBroken()).filter((row) => !unwritten.has(row));
+      const { table, type } = step;
+      const fault = { kind: 'reference', code: '23503', message } as const;
+      for (const row of found.length > 0 && round >= MAX_ROUNDS ? step.rows : found) {
+        if (!broken.has(row)) broken.set(row, { table, type, row, fault });
+      }
+    }
+    if (broken.size === before) return refusals.concat([...broken.values()]);
+    await connection.query('rollback to savepoint references_kept');
+  }
+}
+
+async function planChecks(
+  connection: SqlConnection,
+  batch: CheckedBatch,
+): Promise<readonly ReferenceCheck[]> {
+  const { steps, tables } = batch;
+  const { rows } = await connection.query(REFERENCES, [tables.map(({ sql }) => sql)]);
+  const checks: ReferenceCheck[] = [];
+  for (const [name, childSql, parentSql, child, parent, columns] of rows) {
+    const reference: GuardedKey = {
+      name: String(name),
+      childSql: String(childSql),
+      parentSql: String(parentSql),
+      child: tables[Number(child) - 1],
+      parent: tables[Number(parent) - 1],
+      columns: JSON.parse(String(columns)),
+    };
+    for (const step of steps.filter((each) => each.rows.length > 0)) {
+      const isPut = step.type === 'put';
+      if (isPut && step.table === reference.child) {
+        checks.push(checkParents(connection, reference, step, mayComeLater(reference, batch)));
+      }
+      if (step.table === reference.parent && !(isPut && refersToKey(reference))) {
+        checks.push(await checkChildren(connection, reference, step));
+      }
+    }
+  }
+  return checks;
+}
+
+function refersToKey({ columns, parent }: GuardedKey): boolean {
+  const isReferenced = ({ name }: PostgresColumn) => columns.some(([, each]) => each === name);
+  return parent?.key.length === columns.length && parent.key.every(isReferenced);
+}
+
+/**
+ * Parents are copied first, unless tables refer to themselves or to each other. Such rows wait as
+ * rejected rows, and are then written together. If too many wait for one batch, they might wait for
+ * ever, so from then on a copy may bring a child before its parent.
+ */
+function mayComeLater(reference: GuardedKey, { progress, rejected, tables }: CheckedBatch): boolean {
+  if (rejected < MAX_WAITING_ROWS) return false;
+  const { child, parent } = reference;
+  if (child === undefined || parent === undefined || !refersToKey(reference)) return false;
+  const isCopying = readProgress(progress).some(({ table }) => table === parent.name);
+  return isCopying && tables.indexOf(parent) >= tables.indexOf(child);
+}
+
+function checkParents(
+  connection: SqlConnection,
+  { columns, name, parent, parentSql }: GuardedKey,
+  step: CheckedStep,
+  mayComeLater: boolean,
+): ReferenceCheck {
+  const { from, isRow, values } = keyClauses(step.table, step.rows);
+  const own = (column: string) => `c.${quoteName(column)}`;
+  const isSet = list(columns, ([column]) => `${own(column)} is not null`, ' and ');
+  const isParent = list(columns, ([it, its]) => `p.${quoteName(its)} = ${own(it)}`, ' and ');
+  const key = (parent?.key ?? []).flatMap(({ name: part, type }) =>
+    columns.filter(([, its]) => its === part).map(([it]) => `${own(it)}::${type}::text`),
+  );
+  const wasDeleted = `exists (select from ${VERSIONS} where tab = ${quoteText(parent?.sql ?? '')}
+    and key_hash = ${hashKey(`array[${key.join()}]`)} and origin is not null)`;
+  // As for the application's own rows, the lock keeps the parent until the commit.
+  const text = `select x.n from ${from}, lateral (
+      select ${list(columns, ([column]) => `t.${quoteName(column)}`)}
+      from ${step.table.sql} t where ${isRow} offset 0) c
+    where ${isSet} and not exists (select from ${parentSql} p where ${isParent} for key share)
+      and ${mayComeLater ? wasDeleted : 'true'}`;
+  const problem = `the row would break the foreign key ${name}, because its parent is missing here`;
+  return {
+    step,
+    message: `${problem}; write the parent again, or change or delete this row`,
+    findBroken: async () => rowsAt(step.rows, (await connection.query(text, values)).rows),
+  };
+}
+
+/** Call it before the step is written, because it reads the values that children refer to. */
+async function checkChildren(
+  connection: SqlConnection,
+  { childSql, columns, name, parentSql }: GuardedKey,
+  step: CheckedStep,
+): Promise<ReferenceCheck> {
+  const { from, isRow, values } = keyClauses(step.table, step.rows);
+  const texts = list(columns, ([, column]) => `t.${quoteName(column)}::text`);
+  const read = `select x.n, own.* from ${from},
+    lateral (select ${texts} from ${parentSql} t where ${isRow} offset 0) own`;
+  const { rows: old } = await connection.query(read, values);
+  const has = (sql: string, side: 0 | 1) => {
+    const isSame = list(
+      columns,
+      (it, at) => `t.${quoteName(it[side])} = x.c${at}::${it[2]}`,
+      ' and ',
+    );
+    return `exists (select from ${sql} t where ${isSame})`;
+  };
+  const text = `select x.n from ${unnest(columns.length)}
+    where not ${has(parentSql, 1)} and ${has(childSql, 0)}`;
+  const referenced = columns.map((_, at) => old.map((row) => row[at + 1] ?? null));
+  const problem = `the change would break the foreign key ${name} of ${childSql}`;
+  return {
+    step,
+    message: `${problem}; change or delete the children here, or write this row again`,
+    findBroken: async () =>
+      rowsAt(rowsAt(step.rows, old), (await connection.query(text, referenced)).rows),
+  };
+}
+
+/** Each result begins with the number of a row, from 1. */
+function rowsAt(rows: readonly Row[], results: readonly (readonly ColumnValue[])[]): Row[] {
+  return results.map(([n]) => rows[Number(n) - 1] ?? {});
+}
