@@ -89,6 +89,19 @@ test.skipIf(lacks('postgres'))('one function for all columns names no meaning', 
   await sync([{ from: table, convert: { note: keep } }], { convert: { v: 'seconds' } });
 });
 
+test.skipIf(lacks('postgres'))('a new ambiguous column suspends only its table', async () => {
+  const { both, from, sync: start, table, to } = open('postgres', 'postgres');
+  await both(`create table ${table} (id int primary key); create table free (id int primary key)`);
+  const sync = await start([table, 'free']);
+  await sync.caughtUp();
+  await to.run(`alter table ${table} add v interval`);
+  await from.run(`alter table ${table} add v bigint default 90; insert into ${table} values (1)`);
+  await expect(sync.verify({ timeoutMs: 20_000 })).rejects.toMatchObject(REFUSAL);
+  await from.run('insert into free values (1)');
+  await expect.poll(() => to.rows('select * from free'), { timeout: 20_000 }).toEqual([[1]]);
+  expect(await to.rows(`select * from ${table} where v is not null`)).toEqual([]);
+});
+
 describe.skipIf(lacks('postgres', 'mariadb'))('from a server that is not in UTC', () => {
   async function createIn(zone: string, given: string, target: string, own: string, value: string) {
     const sides = await create('postgres', given, target, own, `'${value}'`);

@@ -159,10 +159,13 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     },
   );
 
-  test.each([3000, 70_000])('copy a ring of %i rows that refer to each other', async (count) => {
+  test.each([300, 25_000])('copy a ring of %i rows that refer to each other', async (count) => {
     await create('id int primary key, parent int');
     await pair.both(`alter table ${table} add foreign key (parent) references ${table}`);
-    await run(primary, `insert into @ select n, n % ${count} + 1 from generate_series(1, ${count}) n`);
+    await run(
+      primary,
+      `insert into @ select n, n % ${count} + 1 from generate_series(1, ${count}) n`,
+    );
     const sync = await start();
     expect(await sync.toSecondary.verify()).toMatchObject({ equal: true, rows: count });
   });

@@ -158,6 +158,9 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       const problem = `${dialect.label}: this role may not write as a replica`;
       throw new CoxswainError('ERR_SCHEMA', `${problem}; ${schema.replicaRemedy}`);
     }
+    // A column that is added while the stream runs suspends only its own table.
+    const [ambiguity] = this.#writer === undefined ? [] : checkMeanings(dialect, schema);
+    if (ambiguity !== undefined) throw new CoxswainError('ERR_SCHEMA', ambiguity);
     this.#schema = schema;
     this.#registry = registry;
     this.#writer?.use(schema);

@@ -12,7 +12,7 @@ import { runAsync } from '../sink/work.ts';
 import { hashKey, keyClauses, VERSIONS } from './version-table.ts';
 
 type CheckedBatch = ArbitratedBatch<PostgresColumn>;
-type CheckedStep = TableStep<PostgresColumn>;
+type ReferringStep = TableStep<PostgresColumn>;
 type BrokenRow = RowRefusal<PostgresColumn>;
 
 interface GuardedKey {
@@ -28,7 +28,7 @@ interface GuardedKey {
 
 /** Returns the rows of a step that break a key, once the batch is written. */
 interface ReferenceCheck {
-  readonly step: CheckedStep;
+  readonly step: ReferringStep;
   readonly message: string;
   findBroken(): Promise<readonly Row[]>;
 }
@@ -48,6 +48,8 @@ const REFERENCES = `
 
 /** Each round may only find the next link of a chain. After so many, whole steps are rejected. */
 const MAX_ROUNDS = 20;
+/** During a copy, most such rows only wait for a later page, and each round writes a page again. */
+const MAX_COPY_ROUNDS = 3;
 const MAX_WAITING_ROWS = 10_000;
 
 export async function writeKeepingReferences(
@@ -57,6 +59,7 @@ export async function writeKeepingReferences(
   const checks = batch.steps.length === 0 ? [] : await planChecks(connection, batch);
   if (checks.length === 0) return runAsync(batch.write(batch.steps));
   const broken = new Map<Row, BrokenRow>();
+  const maxRounds = readProgress(batch.progress).length > 0 ? MAX_COPY_ROUNDS : MAX_ROUNDS;
   await connection.query('savepoint references_kept');
   for (let round = 1; ; round++) {
     const steps = batch.steps
@@ -69,7 +72,7 @@ export async function writeKeepingReferences(
       const found = (await findBroken()).filter((row) => !unwritten.has(row));
       const { table, type } = step;
       const fault = { kind: 'reference', code: '23503', message } as const;
-      for (const row of found.length > 0 && round >= MAX_ROUNDS ? step.rows : found) {
+      for (const row of found.length > 0 && round >= maxRounds ? step.rows : found) {
         if (!broken.has(row)) broken.set(row, { table, type, row, fault });
       }
     }
@@ -117,7 +120,10 @@ function refersToKey({ columns, parent }: GuardedKey): boolean {
  * rejected rows, and are then written together. If too many wait for one batch, they might wait for
  * ever, so from then on a copy may bring a child before its parent.
  */
-function mayComeLater(reference: GuardedKey, { progress, rejected, tables }: CheckedBatch): boolean {
+function mayComeLater(
+  reference: GuardedKey,
+  { progress, rejected, tables }: CheckedBatch,
+): boolean {
   if (rejected < MAX_WAITING_ROWS) return false;
   const { child, parent } = reference;
   if (child === undefined || parent === undefined || !refersToKey(reference)) return false;
@@ -128,7 +134,7 @@ function mayComeLater(reference: GuardedKey, { progress, rejected, tables }: Che
 function checkParents(
   connection: SqlConnection,
   { columns, name, parent, parentSql }: GuardedKey,
-  step: CheckedStep,
+  step: ReferringStep,
   mayComeLater: boolean,
 ): ReferenceCheck {
   const { from, isRow, values } = keyClauses(step.table, step.rows);
@@ -158,7 +164,7 @@ function checkParents(
 async function checkChildren(
   connection: SqlConnection,
   { childSql, columns, name, parentSql }: GuardedKey,
-  step: CheckedStep,
+  step: ReferringStep,
 ): Promise<ReferenceCheck> {
   const { from, isRow, values } = keyClauses(step.table, step.rows);
   const texts = list(columns, ([, column]) => `t.${quoteName(column)}::text`);

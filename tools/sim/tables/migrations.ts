@@ -33,7 +33,8 @@ export class Migrations {
     if (table === undefined || table.traits.includes('audit table')) return;
     const dice = new Dice(step.salt);
     const free = freeColumns(table).filter(
-      (each) => !typeOf(each).isComputed && !['checked', 'tenant', 'bytes of text'].includes(each.type),
+      (each) =>
+        !typeOf(each).isComputed && !['checked', 'tenant', 'bytes of text'].includes(each.type),
     );
     const all: Readonly<Record<MigrationAction, () => Promise<boolean>>> = {
       'add column': () => this.addColumn(table, step, ['target', 'source']),

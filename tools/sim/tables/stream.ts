@@ -3,6 +3,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import type { RejectedRow, SyncTablesOptions, TableOptions, TableSync } from 'coxswain/databases';
 import { type Database, fieldOf, type Library, messageOf } from './database.ts';
 import { JumpingClock } from './jumping-clock.ts';
+import { convertersOf } from './meanings.ts';
 import { filterOf, type Kind, type Table } from './plan.ts';
 import { findCause, hasRemedy, runRemedy } from './refusals.ts';
 import { quote } from './sql.ts';
@@ -45,12 +46,6 @@ function optionsOf(kind: Kind, table: Table): string | TableOptions {
   return { from: table.name, where };
 }
 
-function convertersOf(tables: readonly Table[]): Readonly<Record<string, 'utf8Text'>> {
-  const columns = tables.flatMap((table) => table.columns);
-  const names = columns.flatMap(({ name, type }) => (type === 'bytes of text' ? name : []));
-  return Object.fromEntries(names.map((name) => [name, 'utf8Text']));
-}
-
 function inTime<T>(name: string, call: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => reject(new Broken('call hangs', name)), MAX_WAIT_MS);
@@ -71,6 +66,8 @@ export class Stream {
   #isSwept = false;
   /** The same for an ambiguous pair of types, whose meaning is named from then on. */
   #hasConverters = false;
+  /** The converters that the tables needed at the last start. */
+  #needed = '';
 
   constructor(world: World, library: Library) {
     this.#world = world;
@@ -99,7 +96,7 @@ export class Stream {
       ...(world.has('named stream') && { name: 'search' }),
       ...(world.has('notify') && { notify: true }),
       ...(world.has('timestamps') && { capture: 'timestamps' as const }),
-      ...(this.#hasConverters && { convert: convertersOf(world.listed) }),
+      ...(this.#hasConverters && { convert: convertersOf(world) }),
       ...(this.#isSwept && { sweepMs: HOUR_MS }),
       ...(world.plan.target === 'createTables' && { createTables: true }),
       ...this.#once,
@@ -147,6 +144,10 @@ export class Stream {
 
   async start(): Promise<TableSync> {
     const world = this.#world;
+    const needed = JSON.stringify(convertersOf(world));
+    if (this.#sync !== undefined && needed !== this.#needed) await this.stop();
+    this.#hasConverters ||= this.#needed !== '' && needed !== this.#needed;
+    this.#needed = needed;
     for (let remedies = 0; this.#sync === undefined; remedies++) {
       try {
         this.#sync = await this.#survive(() =>
@@ -161,7 +162,7 @@ export class Stream {
           world.count('blind spots accepted');
           continue;
         }
-        if (!this.#hasConverters && message.includes("'utf8Text'")) {
+        if (!this.#hasConverters && message.includes('the option convert')) {
           this.#hasConverters = true;
           world.count('meanings named');
           continue;
