@@ -69,6 +69,12 @@ describe.each(kinds.flatMap((one) => kinds.map((other) => [one, other] as const)
       await to.run(String(error).split('does not exist: ')[1] ?? '');
       for (const createTables of [false, true]) {
         const sync = await streams.start(from, to, names, { createTables });
+        if (source === 'mysql' && target === 'sqlite' && !createTables) {
+          // The integers of SQLite have a sign. No later pair reads this source.
+          await expect(sync.caughtUp()).rejects.toThrow('has too many digits');
+          await from.run('update `order` set u = u div 2, bits = bits >> 1');
+          await sync.caughtUp();
+        }
         expect(await sync.rejected()).toEqual([]);
         await sync.copy();
         await sync.caughtUp();

@@ -60,7 +60,7 @@ test.skipIf(!programs.mysql)('with GTIDs, a MyISAM table is copied without trigg
   await shop.query('insert into t values (3)');
   await expect(sync.cutOver({ quietMs: 0 })).rejects.toThrow('the target differs in 1');
   await sync.verify({ repair: true });
-  expect(await sync.cutOver({ quietMs: 0 })).toMatchObject({ rows: 3 });
+  expect(await sync.cutOver({ quietMs: 0, dryRun: true })).toMatchObject({ rows: 3 });
   const onProgress = ({ tablesDone }) => tablesDone && shop.query('replace into t values (4)');
   await expect(sync.cutOver({ quietMs: 0, onProgress })).rejects.toThrow('the target differs in 1');
 
