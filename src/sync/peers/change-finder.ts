@@ -53,7 +53,7 @@ function isSequel(earlier: SiteHeader, later: SiteHeader): boolean {
     earlier.runId !== undefined &&
     earlier.runId === later.runId &&
     earlier.revision <= later.revision &&
-    earlier.access?.grantedAt === later.access?.grantedAt &&
+    earlier.access?.rescanAt === later.access?.rescanAt &&
     String(earlier.namespaces) === String(later.namespaces) &&
     isSameCheckpoint(earlier.checkpoint, later.checkpoint)
   );

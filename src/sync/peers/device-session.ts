@@ -54,6 +54,15 @@ export class DeviceSession {
     return metadataRevision(this.#log, this.grantsKey);
   }
 
+  /** The hub writes this key when it refuses a change of a device of release 0.8. */
+  get rescanKey(): string {
+    return `rescan ${this.site}`;
+  }
+
+  get rescanAt(): number {
+    return Math.max(this.grantedAt, metadataRevision(this.#log, this.rescanKey));
+  }
+
   mayWrite(namespace: string): boolean {
     return isGranted(this.grants, 'write', namespace);
   }

@@ -1,6 +1,8 @@
 // A device refuses a write outside its grants, and keeps one that it has confirmed before it knew.
 import { proposeWrites } from 'coxswain/kv';
 import { expect, test } from 'vitest';
+import { loadChecksum } from '../../../../src/lib/checksum.ts';
+import { MessageCodec } from '../../../../src/sync/codec/message-codec.ts';
 import { openHub } from '../../../support/sync/open-hub.ts';
 
 const DENIED = { code: 'ERR_ACCESS_DENIED', outcome: 'not-applied' };
@@ -200,4 +202,16 @@ test('a site that is no longer a device may write again', async () => {
   await grant(['drafts'], ['submitted']);
   const alone = await restart(laptop, { peers: [] });
   expect(alone.engine.mayWrite('submitted')).toBe(true);
+});
+
+test.each([true, false])('a hub orders a scan only for a device of 0.8: %s', async (isOld) => {
+  const { hub, laptop, narrowAfter, world } = await openLaptop();
+  const codec = new MessageCodec(await loadChecksum());
+  world.lines.onRequest = ({ bytes }) => {
+    const request = codec.decodeRequest(bytes);
+    if (isOld && request.batch) request.batch.readOnly = undefined;
+    return codec.encode(request);
+  };
+  await narrowAfter(() => laptop.keys('submitted').set('new', 1));
+  expect(hub.latest('rescan ann', '.sync') !== undefined).toBe(isOld);
 });
