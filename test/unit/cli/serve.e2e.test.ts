@@ -44,7 +44,7 @@ describe('coxswain serve', () => {
 
     const target = ['--data', join(folder, 'b'), '--name', 'second', '--address', address];
     const advice = await run('restore', join(folder, 'backup'), ...target);
-    expect(advice).toMatch(/COXSWAIN_SITE.*COXSWAIN_DEVICES.*revoke/s);
+    expect(advice).toMatch(/COXSWAIN_SITE.*COXSWAIN_DEVICES.*peers resume/s);
     const [, line = ''] = /npx coxswain serve (.*)/.exec(advice) ?? [];
     const second = await serve([...line.split(' '), '--json'], { COXSWAIN_HTTP: http });
     expect(JSON.parse(second.welcome)).toEqual({ url: url[1] });
