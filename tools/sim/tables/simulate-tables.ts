@@ -374,7 +374,9 @@ class Run {
     const [world, stream] = [this.#world, this.#stream];
     const code = await stream.tryStart();
     // The triggers see no `truncate` in MariaDB and MySQL, so the source has no record of it.
-    if (code === undefined && (!hasLostRows || world.needsSweep)) return;
+    // Timestamps keep no record at all, as the limits say.
+    const isUnrecorded = world.needsSweep || world.has('timestamps');
+    if (code === undefined && (!hasLostRows || isUnrecorded)) return;
     for (const each of [code, await stream.tryStart()]) {
       if (each !== 'ERR_COMPACTED') throw new Broken('rows destroyed', `older source: ${each}`);
     }
