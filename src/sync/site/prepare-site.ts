@@ -52,7 +52,8 @@ export async function prepareSite(
       return;
     } catch (error) {
       const { code, retryable } = error as Partial<CoxswainError>;
-      const isTransient = retryable === true || code === 'ERR_INVALID_OPTION';
+      // Members that start together write the same records.
+      const isTransient = retryable || code === 'ERR_CONDITION' || code === 'ERR_INVALID_OPTION';
       if (!isTransient || error instanceof UnnamedSite || clock.now() > untilMs) throw error;
     }
     await pause(clock, RETRY_MS, signal);

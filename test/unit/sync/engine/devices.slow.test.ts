@@ -346,3 +346,17 @@ test.each(Object.entries(CLAIMS))('a device that claims %s harms no other', asyn
   }
   expect(seen).not.toMatch(/private|sha256/);
 });
+
+test('two members of a device start together with another namespace', async () => {
+  const { openTill, pass, world } = await openHub();
+  const till = await openTill({ namespaces: ['shop'] });
+  await pass();
+  await world.value(till.engine.close());
+  const commit = () => new Promise((resolve) => world.clock.after(5, resolve));
+  const proposer = (own) => ({ ...own, propose: (all) => commit().then(() => own.propose(all)) });
+  const options = { namespaces: NAMESPACES, peers: ['hub'], machine: till.machine, proposer };
+  const members = [await world.unstarted('till', options), await world.unstarted('till', options)];
+  await world.value(Promise.all(members.map(({ engine }) => engine.start())));
+  await pass();
+  expect(members.map(({ engine }) => engine.mayWrite('prices'))).toEqual([false, false]);
+});
