@@ -100,6 +100,8 @@ export interface ChangedRows {
   readonly isComplete: boolean;
   /** How long ago the first of these changes was made, in ms, by the clock of the source. */
   readonly ageMs: number;
+  /** Tables that must be copied, because `changes` may lack some of their changes. */
+  readonly incomplete?: readonly string[] | undefined;
 }
 
 /** Selects a page of a table, by keyset pagination. */
@@ -204,6 +206,9 @@ export interface ChangeSource {
    * to an older state, it does not remember this call, and so recognises that it has lost changes.
    */
   release(cursor: string, signal: AbortSignal): Promise<string>;
+
+  /** Ends the connections that `open` has kept. It is called when the stream ends or pauses. */
+  close?(): void;
 
   /** Removes what was created for a stream that will never resume from `cursor`. */
   forget(cursor: string | undefined, signal: AbortSignal): Promise<void>;

@@ -2,6 +2,7 @@
 
 import type { ChangeSource, Clock, Logger } from '../contracts/index.ts';
 import { invalidOption } from '../host/index.ts';
+import { BinlogSource } from './mysql/binlog/binlog-source.ts';
 import { MysqlSource } from './mysql/mysql-source.ts';
 import { PostgresTimestampSource } from './postgres/source/timestamp-source.ts';
 import { PostgresTriggerSource } from './postgres/source/trigger-source.ts';
@@ -13,6 +14,12 @@ import type { SyncTablesOptions } from './sync-tables-options.ts';
 /** Words that suggest that a condition depends on the time or on other rows. */
 const NOT_ROW_ALONE =
   /\b(select|current_(date|time|timestamp)|localtime\w*|(now|curdate|rand(om)?)\s*\()|'now'/i;
+
+const CAPTURES = {
+  postgres: { server: 'PostgreSQL', accepted: ['triggers', 'timestamps'] },
+  mysql: { server: 'MariaDB and MySQL', accepted: ['binlog', 'triggers'] },
+  sqlite: { server: 'SQLite', accepted: ['triggers'] },
+};
 
 export interface SourceParts {
   readonly clock: Clock;
@@ -36,13 +43,20 @@ export function createSource(
   }
   if (!('connect' in from)) return from;
   const database = from;
-  if (isMysqlDatabase(database)) return new MysqlSource({ database, tables, clock, logger });
+  if (isMysqlDatabase(database)) {
+    const Source = readsBinlog(options) ? BinlogSource : MysqlSource;
+    return new Source({ database, tables, clock, logger });
+  }
   if (capture === 'timestamps') {
     return new PostgresTimestampSource({ database, tables, overlapMs, clock });
   }
   const isPacked = 'connect' in to && !isMysqlDatabase(to);
   const capturing = { install, ignoresTriggers, isPacked, notify };
   return new PostgresTriggerSource({ database, tables, clock, logger, ...capturing });
+}
+
+function readsBinlog(options: SyncTablesOptions): boolean {
+  return dialectOf(options) === 'mysql' && options.capture === 'binlog';
 }
 
 function dialectOf({ from }: SyncTablesOptions): 'postgres' | 'mysql' | 'sqlite' | undefined {
@@ -69,12 +83,13 @@ function refuseOptions(
       throw invalidOption('syncTables: where', where, 'given only for a source that is a database');
     }
   }
-  if (capture === 'timestamps' && (dialect === 'sqlite' || dialect === 'mysql')) {
-    const server = dialect === 'sqlite' ? 'SQLite' : 'MariaDB and MySQL';
-    throw invalidOption('syncTables: capture', capture, `triggers, for ${server}`);
+  const captures = dialect && CAPTURES[dialect];
+  if (capture !== undefined && captures !== undefined && !captures.accepted.includes(capture)) {
+    const accepted = `${captures.accepted.join(' or ')}, for ${captures.server}`;
+    throw invalidOption('syncTables: capture', capture, accepted);
   }
-  if (dialect === 'mysql' && !install) {
-    throw invalidOption('syncTables: install', install, 'true, for MariaDB and MySQL');
+  if (dialect === 'mysql' && !install && !readsBinlog(options)) {
+    throw invalidOption('syncTables: install', install, 'true, for triggers in MariaDB and MySQL');
   }
 }
 

@@ -76,11 +76,13 @@ export interface SyncTablesOptions {
   /** Default true. Pass false to run it with `whileLeader`. */
   readonly start?: boolean | undefined;
   /**
-   * How changes are found. `triggers` capture every change. `timestamps` needs no more than the
+   * How changes are found. `binlog` reads the binary log of MariaDB or MySQL, and leaves the
+   * application alone. `triggers` capture every change.
+   * `timestamps` needs no more than the
    * permission to read, but each table must have a column with the time of the last write, which
    * the server sets, and an index that begins with it. Default `triggers`.
    */
-  readonly capture?: 'triggers' | 'timestamps' | undefined;
+  readonly capture?: 'binlog' | 'triggers' | 'timestamps' | undefined;
   /**
    * Whether each transaction at the source wakes the replication, so that a change arrives within
    * milliseconds. PostgreSQL then commits the transactions that change these tables one after
@@ -181,7 +183,7 @@ export const SYNC_TABLES_RULES: Rules = {
   convert: CONVERTERS,
   constants: guard(CONSTANTS),
   start: BOOLEAN,
-  capture: oneOf('triggers', 'timestamps'),
+  capture: oneOf('binlog', 'triggers', 'timestamps'),
   notify: BOOLEAN,
   sweepMs: wholeNumber(1000),
   overlapMs: wholeNumber(0),

@@ -5,7 +5,8 @@ import { guardLogger, systemClock } from '../host/index.ts';
 import { checkArgument, checkOptions } from '../lib/check-arguments.ts';
 import { createSink, takesCopiedRows } from './create-sink.ts';
 import { createSource } from './create-source.ts';
-import { MysqlProbe } from './mysql/mysql-probe.ts';
+import { BinlogSource } from './mysql/binlog/binlog-source.ts';
+import { BinlogProbe, MysqlProbe } from './mysql/mysql-probe.ts';
 import { MysqlSource } from './mysql/mysql-source.ts';
 import { type CheckedSetup, checkSetup } from './pipeline/check-setup.ts';
 import { CopyPace } from './pipeline/copy-pace.ts';
@@ -97,6 +98,8 @@ export async function assembleStream(
   const { sweepMs = isTimed ? HOUR_MS : undefined, pollMs = isTimed ? 1000 : 100 } = options;
   const { from } = options;
   const hasTriggers = !isTimed && ('connect' in from || 'transact' in from);
+  const isLogged = source instanceof BinlogSource && 'connect' in from;
+  const probe = isLogged ? new BinlogProbe(from) : createProbe(from, clock);
   const sync = new TableSync({
     source,
     sink,
@@ -107,7 +110,7 @@ export async function assembleStream(
     logger,
     accepting,
     converters,
-    probes: { source: createProbe(options.from, clock), target: createProbe(options.to, clock) },
+    probes: { source: probe, target: createProbe(options.to, clock) },
     readers: hasTriggers ? readersOf(from, clock, logger) : undefined,
     pollMs,
     pace: new CopyPace(clock, options),

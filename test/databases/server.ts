@@ -94,12 +94,14 @@ function warn(name: string, reason: string, debianPackage: string): void {
   console.warn(`Tests with ${name} are skipped. ${reason}. ${help}`);
 }
 
-/** The server that Debian's package starts does not let `root` in by TCP. */
+/** The server that Debian's package starts has no binary log, and keeps `root` out by TCP. */
 async function hasMariadb(): Promise<boolean> {
   const pool = mysql.createPool({ host: '127.0.0.1', user: process.env['MYSQL_USER'] ?? 'root' });
-  const answer = await pool.query('select 1').catch(() => undefined);
+  const answer = await pool
+    .query("select 1 from dual where @@log_bin and @@binlog_format = 'ROW'")
+    .catch(() => undefined);
   await pool.end();
-  return answer !== undefined;
+  return Array.isArray(answer?.[0]) && answer[0].length > 0;
 }
 
 async function startMariadb(): Promise<ServerProcess> {

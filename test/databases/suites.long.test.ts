@@ -46,7 +46,12 @@ describe.skipIf(mariadb === undefined)('MariaDB', () => {
   });
   afterAll(() => database.drop());
   const cases = [
-    ...changeSourceSuite(() => mariadbSource(database.pool)),
+    ...(['binlog', 'triggers'] as const).flatMap((capture) =>
+      changeSourceSuite(() => mariadbSource(database.pool, capture)).map(({ name, run }) => ({
+        name: `${capture}: ${name}`,
+        run,
+      })),
+    ),
     ...changeSinkSuite(() => mariadbSink(database.pool)),
   ];
   for (const { name, run } of cases) test(name, run);

@@ -7,6 +7,8 @@ test('no peer dependency stops an installation that worked with 0.6.0', () => {
   const limited = Object.entries(manifest.peerDependencies).filter(([, range]) => range !== '*');
   expect(Object.fromEntries(limited)).toEqual({
     '@aws-sdk/client-s3': '^3.0.0',
+    // The source for the binary log relies on its internals.
+    '@vlasky/zongji': '0.9.0',
     'lru-cache': '^11.0.0',
     tarn: '^3.0.0',
   });

@@ -301,7 +301,7 @@ export const IMPORT_TABLE: ImportTable = {
   },
   databases: {
     imports: ['kv', 'versions', 'contracts', 'host', ...LEAVES],
-    packages: ['node:crypto', 'node:util'],
+    packages: ['@vlasky/zongji', 'node:crypto', 'node:util'],
   },
   services: {
     imports: ['contracts', 'host', 'kv', ...LEAVES],

@@ -305,9 +305,13 @@ export class MysqlInstaller implements ReaderRegistry {
     return withConnection(this.#options.database, signal, listReaders);
   }
 
-  removeReaders(ids: readonly string[], signal: AbortSignal): Promise<void> {
+  removeReaders(
+    ids: readonly string[],
+    signal: AbortSignal,
+    maxTries: number = MAX_TRIES,
+  ): Promise<void> {
     const { label } = this.#options.database;
-    return this.whenFree(MAX_TRIES, signal, async (connection, mayQueue) => {
+    return this.whenFree(maxTries, signal, async (connection, mayQueue) => {
       const [objection] = ids.length > 0 ? await objectToHiddenLocks(connection, label) : [];
       if (objection !== undefined) throw new CoxswainError('ERR_SCHEMA', objection);
       for (const id of ids) await dropTriggers(connection, id, mayQueue);

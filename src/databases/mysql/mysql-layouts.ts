@@ -26,14 +26,17 @@ export interface MysqlState extends MysqlLayouts {
   readonly installed: readonly InstalledTrigger[];
 }
 
+/** A stream that reads the binary log has no `reader`. */
 export async function readState(
   connection: SqlConnection,
   tables: readonly MysqlTable[],
-  reader: string,
+  reader: string | undefined,
 ): Promise<MysqlState> {
   const server = await readServer(connection);
   const parents = tables.flatMap(({ cascades }) => cascades.map(({ parent }) => parent.schema));
-  const installed = await readTriggers(connection, reader, [server.schema, ...parents]);
+  const installed = reader
+    ? await readTriggers(connection, reader, [server.schema, ...parents])
+    : [];
   const storage = await readStorageIds(connection, server, tables);
   const layouts = tables.map((table) => {
     const own = installed.filter((trigger) => isSameTable(trigger.table, table));

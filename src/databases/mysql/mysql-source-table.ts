@@ -37,6 +37,8 @@ export interface MysqlTable extends MysqlTableName {
   readonly byKey: string;
   /** Those that are replicated. */
   readonly columns: readonly MysqlColumn[];
+  /** In the table's own order. */
+  readonly allColumns: readonly MysqlColumn[];
   readonly key: readonly MysqlColumn[];
   /** The foreign keys whose actions may reach this table, directly or through others. */
   readonly cascades: readonly CascadingKey[];
@@ -111,6 +113,7 @@ export async function readMysqlTable(
     rows: condition === undefined ? sql : `(${select})`,
     byKey: condition === undefined ? `${sql} t ${hint}` : `(${select}) t`,
     columns,
+    allColumns: all,
     key,
     cascades,
     blindSpot: blindSpot && `${database}: table ${name} ${blindSpot}`,

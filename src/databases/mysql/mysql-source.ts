@@ -15,10 +15,7 @@ import type {
   DescribeOptions,
   Logger,
   OpenedSource,
-  PageQuery,
   RejectedRow,
-  Row,
-  RowKey,
   SourceDescription,
   SuspendedTable,
 } from '../../contracts/index.ts';
@@ -26,7 +23,6 @@ import { CoxswainError } from '../../errors.ts';
 import { Backlog, NEWEST_RECORDS } from '../shared/backlog.ts';
 import { MAX_BATCH_BYTES, MAX_BATCH_RECORDS } from '../shared/batch-limits.ts';
 import { bytesOf, PageSize } from '../shared/page-size.ts';
-import { keysIn } from '../shared/row-name.ts';
 import { openCursor, storedCursor } from '../shared/source-cursor.ts';
 import {
   type ChangeLoss,
@@ -40,7 +36,7 @@ import type { SqlConnection, SqlDatabase, SqlResult } from '../shared/sql-databa
 import { type DescribedTables, describeEach } from '../shared/suspended-tables.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import { withConnection } from '../shared/transaction.ts';
-import { UnreadableRows } from '../shared/unreadable-rows.ts';
+import type { UnreadableRows } from '../shared/unreadable-rows.ts';
 import { errorNumberOf } from './from-mysql2.ts';
 import { quoteMysqlText } from './mysql-catalog.ts';
 import {
@@ -58,15 +54,16 @@ import {
   readDefinitions,
   readState,
 } from './mysql-layouts.ts';
-import { lookUpMysql, readLastMysqlKey, readMysqlPage, readRecorded } from './mysql-row-reader.ts';
+import { readRecorded } from './mysql-row-reader.ts';
 import { avoidGapLocks, isReplica, readAccount, readServer, seesStorage } from './mysql-server.ts';
 import { type MysqlTable, readMysqlTable } from './mysql-source-table.ts';
 import { LOCK_WAIT_TIMEOUT, objectToHiddenLocks } from './mysql-table-lock.ts';
+import { MysqlTableReader } from './mysql-table-reader.ts';
 import { GAP, MYSQL_TABLES, type MysqlTrigger, planTriggers } from './mysql-triggers.ts';
 import { OtherReaders } from './other-readers.ts';
 import { STOP_WRITERS_OTHERWISE, writeOwnTables, writeSource } from './write-source.ts';
 
-interface MysqlCursor extends MysqlLayouts {
+export interface MysqlCursor extends MysqlLayouts {
   readonly mysqlReader: string;
   /** How many batches this reader has deleted when the sink has everything up to here. */
   readonly done: number;
@@ -94,14 +91,12 @@ export interface MysqlSourceOptions {
   readonly logger: Logger;
 }
 
-export class MysqlSource implements ChangeSource {
+export class MysqlSource extends MysqlTableReader implements ChangeSource {
   readonly #options: MysqlSourceOptions;
   readonly #installer: MysqlInstaller;
   readonly #others: OtherReaders;
-  readonly #unreadable: UnreadableRows;
   readonly #backlog = new Backlog();
   readonly #size = new PageSize();
-  #tables: readonly MysqlTable[] = [];
   #triggers: readonly MysqlTrigger[] = [];
   /** The tables whose triggers were refused. They are tried again after the next `describe`. */
   #uncaptured: readonly SuspendedTable[] = [];
@@ -113,15 +108,11 @@ export class MysqlSource implements ChangeSource {
   /** The records of the last batch, and its number. The sink has their rows at the next call. */
   #delivered: { readonly ids: readonly string[]; readonly done: number } | undefined;
 
-  constructor(options: MysqlSourceOptions) {
+  constructor(options: MysqlSourceOptions, unreadable?: UnreadableRows) {
+    super(options, unreadable);
     this.#options = options;
     this.#installer = new MysqlInstaller(options);
     this.#others = new OtherReaders(options);
-    this.#unreadable = new UnreadableRows(options.database.label, options.clock);
-  }
-
-  get refused(): readonly RejectedRow[] {
-    return this.#unreadable.all;
   }
 
   describe(signal: AbortSignal, options: DescribeOptions = {}): Promise<SourceDescription> {
@@ -133,7 +124,7 @@ export class MysqlSource implements ChangeSource {
       ];
       this.#uncaptured = [];
       const { suspended, tables } = await this.#readTables(connection, options);
-      this.#tables = tables;
+      this.tables = tables;
       this.#definitions = undefined;
       const shapes = tables.map(({ shape }) => shape);
       const blindSpots = await this.#findBlindSpots(connection);
@@ -142,7 +133,7 @@ export class MysqlSource implements ChangeSource {
   }
 
   async #findBlindSpots(connection: SqlConnection): Promise<readonly BlindSpot[]> {
-    const spots = this.#tables.flatMap(({ blindSpot: reason, shape }) =>
+    const spots = this.tables.flatMap(({ blindSpot: reason, shape }) =>
       reason === undefined ? [] : [{ table: shape.name, reason }],
     );
     if (await seesStorage(connection)) return spots;
@@ -151,7 +142,7 @@ export class MysqlSource implements ChangeSource {
     const spot = { reason: `${this.#options.database.label}: ${fact}: ${grant}` };
     return [
       ...spots,
-      ...this.#tables.map(
+      ...this.tables.map(
         ({ shape }): BlindSpot => ({ table: shape.name, ...spot, acceptedBy: 'sweepMs' }),
       ),
     ];
@@ -192,14 +183,6 @@ export class MysqlSource implements ChangeSource {
     return this.#options.tables.filter(({ name }) => !uncaptured.has(name));
   }
 
-  guessFullName(table: string): Promise<string> {
-    return Promise.resolve(`${this.#options.database.label}.${table}`);
-  }
-
-  isLockTimeout(error: unknown): boolean {
-    return errorNumberOf(error) === LOCK_WAIT_TIMEOUT;
-  }
-
   async open(
     cursor: string | undefined,
     stream: string,
@@ -207,7 +190,7 @@ export class MysqlSource implements ChangeSource {
     options: DescribeOptions = {},
   ): Promise<OpenedSource> {
     const { database } = this.#options;
-    const known = storedCursor(database, cursor, readCursor);
+    const known = storedCursor(database, cursor, readTriggerCursor);
     const reader = known?.mysqlReader ?? randomBytes(8).toString('hex');
     const done = await writeSource(database, signal, async (connection) => {
       if (known !== undefined) return writeOwnTables(database, resume(connection, known));
@@ -232,7 +215,7 @@ export class MysqlSource implements ChangeSource {
       this.#delivered = undefined;
       this.#size.reset();
       const complete = Object.keys(layouts).filter((name) => !incomplete.includes(name));
-      this.#unreadable.restore(known?.unreadable, complete);
+      this.unreadable.restore(known?.unreadable, complete);
       return { cursor: this.#write(this.#cursor), incomplete, uncaptured: this.#uncaptured };
     } catch (error) {
       if (known === undefined) await abandon();
@@ -242,7 +225,7 @@ export class MysqlSource implements ChangeSource {
 
   #write(cursor: MysqlCursor): string {
     const { traits } = openCursor(this.#cursor);
-    return JSON.stringify({ ...cursor, traits, unreadable: this.#unreadable.stored });
+    return JSON.stringify({ ...cursor, traits, unreadable: this.unreadable.stored });
   }
 
   /** With `isPartial`, it leaves out the tables whose triggers the role may not create. */
@@ -254,13 +237,13 @@ export class MysqlSource implements ChangeSource {
   ): Promise<MysqlLayouts & Pick<MysqlCursor, 'schema'> & Pick<OpenedSource, 'incomplete'>> {
     const { database } = this.#options;
     const read = () =>
-      withConnection(database, signal, (each) => readState(each, this.#tables, reader));
+      withConnection(database, signal, (each) => readState(each, this.tables, reader));
     let before = await read();
-    const intact = this.#tables.filter(({ shape }) => known && isIntact(shape.name, known, before));
+    const intact = this.tables.filter(({ shape }) => known && isIntact(shape.name, known, before));
     const { account, schema } = before.server;
-    await this.#installer.dropHarmful(this.#tables, before.installed, signal);
+    await this.#installer.dropHarmful(this.tables, before.installed, signal);
     for (;;) {
-      this.#triggers = planTriggers(this.#tables, { reader, schema, definer: account });
+      this.#triggers = planTriggers(this.tables, { reader, schema, definer: account });
       const refused = await this.#installer.install(
         this.#triggers,
         before.installed,
@@ -269,15 +252,15 @@ export class MysqlSource implements ChangeSource {
       );
       if (refused === undefined) break;
       const lacking = refused.trigger.captured.filter((table) => !intact.includes(table));
-      if (!isPartial || lacking.length === this.#tables.length) throw refused.error;
+      if (!isPartial || lacking.length === this.tables.length) throw refused.error;
       const reason = refused.error.message;
       this.#uncaptured = this.#uncaptured.concat(
         lacking.map(({ shape }) => ({ table: shape.name, reason })),
       );
-      this.#tables = this.#tables.filter((table) => !lacking.includes(table));
+      this.tables = this.tables.filter((table) => !lacking.includes(table));
       before = await read();
     }
-    const tables = this.#tables;
+    const tables = this.tables;
     const { layouts, traits } = await read();
     const incomplete = tables.filter(
       (table) => !known || !intact.includes(table) || mayLackRows(table, known),
@@ -316,7 +299,7 @@ export class MysqlSource implements ChangeSource {
     let rows: SqlResult['rows'] = [];
     for (;;) {
       const page = await this.#readRecords(connection, rows.at(-1)?.[0] ?? '0', []);
-      const settled = this.#unreadable.settle(page.changes);
+      const settled = this.unreadable.settle(page.changes);
       if (settled.length > 0) this.#size.learn(settled);
       else this.#size.learnBytes(page.rows.length, 0);
       changes = changes.concat(settled);
@@ -346,8 +329,8 @@ export class MysqlSource implements ChangeSource {
     const busy = new Set(rows.map(([, tab]) => tab));
     const all = [...rows, ...this.#backlog.overtaking(newest, busy)];
     const parts: (readonly Change[])[] = [];
-    for (const table of this.#tables) {
-      const reading = { connection, table, unreadable: this.#unreadable };
+    for (const table of this.tables) {
+      const reading = { connection, table, unreadable: this.unreadable };
       try {
         parts.push(await readRecorded(reading, keysOf(all, table.shape.name)));
       } catch (error) {
@@ -376,61 +359,21 @@ export class MysqlSource implements ChangeSource {
     return this.#cursor;
   }
 
-  readPage(query: PageQuery, signal: AbortSignal): Promise<readonly Change[]> {
-    const table = this.#tables.find(({ shape }) => shape.name === query.table);
-    if (table === undefined) return Promise.resolve([]);
-    const { database } = this.#options;
-    const unreadable = this.#unreadable;
-    return withConnection(database, signal, (connection) =>
-      unreadable.readPage(() => readMysqlPage({ connection, table, unreadable }, query)),
-    );
-  }
-
-  async readLastKey(name: string, signal: AbortSignal): Promise<Row | undefined> {
-    const table = this.#tables.find(({ shape }) => shape.name === name);
-    if (table === undefined) return undefined;
-    return withConnection(this.#options.database, signal, (each) => readLastMysqlKey(each, table));
-  }
-
-  readRows(keys: readonly RowKey[], signal: AbortSignal): Promise<readonly Change[]> {
-    return this.#lookUp(keys, false, signal);
-  }
-
-  findMissing(keys: readonly RowKey[], signal: AbortSignal): Promise<readonly Change[]> {
-    return this.#lookUp(keys, true, signal);
-  }
-
-  #lookUp(
-    keys: readonly RowKey[],
-    isMissing: boolean,
-    signal: AbortSignal,
-  ): Promise<readonly Change[]> {
-    return withConnection(this.#options.database, signal, async (connection) => {
-      const changes: (readonly Change[])[] = [];
-      for (const table of this.#tables) {
-        const own = keysIn(table.shape.name, keys);
-        const reading = { connection, table, unreadable: this.#unreadable, isMissing };
-        changes.push(await lookUpMysql(reading, own));
-      }
-      return changes.flat();
-    });
-  }
-
   checkLayout(signal: AbortSignal): Promise<void> {
     return withConnection(this.#options.database, signal, (each) => this.#checkLayout(each));
   }
 
   async #checkLayout(connection: SqlConnection): Promise<void> {
     const known = openCursor(this.#cursor);
-    const definitions = await readDefinitions(connection, this.#tables);
+    const definitions = await readDefinitions(connection, this.tables);
     // Any statement may have corrected a table that is suspended.
-    const isWhole = this.#tables.length === this.#mappings().length;
+    const isWhole = this.tables.length === this.#mappings().length;
     const { tables } =
       isWhole && definitions === this.#definitions
-        ? { tables: this.#tables }
+        ? { tables: this.tables }
         : await this.#readTables(connection, { isPartial: true });
     const now = await readState(connection, tables, known.mysqlReader);
-    const names = [...this.#tables, ...tables].map(({ shape }) => shape.name);
+    const names = [...this.tables, ...tables].map(({ shape }) => shape.name);
     const altered = names.find(
       (name) => !Object.hasOwn(now.layouts, name) || !isIntact(name, known, now),
     );
@@ -455,12 +398,12 @@ export class MysqlSource implements ChangeSource {
       await writeOwnTables(database, markSeen(connection, mysqlReader));
     });
     await this.#others.tidy(mysqlReader, signal);
-    return this.#write(readCursor(cursor) ?? openCursor(this.#cursor));
+    return this.#write(readTriggerCursor(cursor) ?? openCursor(this.#cursor));
   }
 
   /** Notes that this stream has taken the place of the streams that have stored these cursors. */
   replace(cursors: readonly string[], signal: AbortSignal): Promise<void> {
-    const readers = cursors.flatMap((cursor) => readCursor(cursor)?.mysqlReader ?? []);
+    const readers = cursors.flatMap((cursor) => readTriggerCursor(cursor)?.mysqlReader ?? []);
     return this.#others.replace(openCursor(this.#cursor).mysqlReader, readers, signal);
   }
 
@@ -471,7 +414,7 @@ export class MysqlSource implements ChangeSource {
   }
 
   forget(cursor: string | undefined, signal: AbortSignal): Promise<void> {
-    const reader = (cursor === undefined ? this.#cursor : readCursor(cursor))?.mysqlReader;
+    const reader = (cursor === undefined ? this.#cursor : readTriggerCursor(cursor))?.mysqlReader;
     return this.#installer.removeReaders(reader === undefined ? [] : [reader], signal);
   }
 
@@ -488,7 +431,7 @@ function keysOf(records: SqlResult['rows'], table: string): readonly string[] {
 }
 
 /** The id of the reader is written into statements, so it must be one that `open` has made. */
-function readCursor(text: string): MysqlCursor | undefined {
+export function readTriggerCursor(text: string): MysqlCursor | undefined {
   const cursor: Partial<MysqlCursor> = JSON.parse(text);
   return /^[\da-f]{16}$/.test(cursor.mysqlReader ?? '') ? (cursor as MysqlCursor) : undefined;
 }

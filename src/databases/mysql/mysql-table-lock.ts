@@ -69,15 +69,22 @@ async function runIfUnused(
 }
 
 /** Returns undefined if the role may not look. */
-async function isInUse(
+export async function isInUse(
   connection: SqlConnection,
   { name, schema }: MysqlTableName,
+  lockType = '%',
 ): Promise<boolean | undefined> {
   const text = `select 1 from performance_schema.metadata_locks
     where object_type = 'TABLE' and object_schema = ${quoteMysqlText(schema)}
-      and object_name = ${quoteMysqlText(name)} limit 1`;
+      and object_name = ${quoteMysqlText(name)} and lock_type like '${lockType}' limit 1`;
   const rows = await queryIfAllowed(connection, text);
   return rows && rows.length > 0;
+}
+
+/** Returns false if MySQL records no locks, and undefined if the role may not look. */
+export function seesLocks(connection: SqlConnection): Promise<boolean | undefined> {
+  // The query locks the table that it reads, so it finds that lock unless none are recorded.
+  return isInUse(connection, { schema: 'performance_schema', name: 'metadata_locks' });
 }
 
 /** Returns an objection if `runExclusively` cannot tell whether a table is in use. */
@@ -86,8 +93,7 @@ export async function objectToHiddenLocks(
   database: string,
 ): Promise<readonly string[]> {
   if ((await readServer(connection)).isMariadb) return [];
-  // The query locks the table that it reads, so it finds that lock unless none are recorded.
-  const own = await isInUse(connection, { schema: 'performance_schema', name: 'metadata_locks' });
+  const own = await seesLocks(connection);
   if (own === true) return [];
   const fact = 'this account cannot see which tables are in use';
   const risk = "so a change of triggers would abort the application's open transactions";

@@ -227,9 +227,12 @@ export class StreamSession {
       if (!read.isComplete) this.#retries.hasten();
       // The cursor of a source without changes moves as well, but is not worth a write each time.
       const isMoved = !read.isComplete || (isReleaseDue && read.to !== this.#cursor);
-      if (count === 0 && !isMoved) return read.isComplete;
+      const gaps = read.incomplete?.filter((table) => !this.#skipped.has(table)) ?? [];
+      if (count + gaps.length === 0 && !isMoved) return read.isComplete;
       if (count > 0) await this.#showObservers(read, signal);
-      const writing = this.#apply(read, read.to, this.#progress, signal);
+      const progress = beginCopies(this.#progress, gaps, this.#parts.firstPhase);
+      if (gaps.length > 0) status.enter('copying');
+      const writing = this.#apply(read, read.to, progress, signal);
       if (read.isComplete || isReleaseDue || batches >= maxBatches) {
         await writing;
         return read.isComplete;

@@ -133,10 +133,14 @@ export class TableSync implements AsyncDisposable {
   /** Resolves once both databases are open. The stream then runs in the background. @internal */
   async start({ hasCursor, prepared }: CheckedSetup): Promise<void> {
     const { signal } = this.#closing;
-    const session = await this.#open(signal, undefined, hasCursor, prepared).catch((error) => {
+    const opening = this.#open(signal, undefined, hasCursor, prepared).catch((error) => {
       // Some faults of a table only show when its triggers are installed.
       if (!hasCursor || !isAboutSchema(error)) throw error;
       return this.#open(signal, undefined);
+    });
+    const session = await opening.catch((error: unknown) => {
+      this.#parts.source.close?.();
+      throw error;
     });
     // The error is in `status`, and `caughtUp` rejects with it.
     void this.#begin(() => this.#runLoop(signal, undefined, session), signal);
@@ -158,6 +162,7 @@ export class TableSync implements AsyncDisposable {
       await work();
     } finally {
       ended.abort();
+      this.#parts.source.close?.();
       await watched;
       this.#running = undefined;
     }
@@ -205,6 +210,7 @@ export class TableSync implements AsyncDisposable {
       if (this.#isPaused) {
         // Tables are often altered during a pause, so the stream is reopened afterwards.
         session = undefined;
+        this.#parts.source.close?.();
         this.#status.enter('paused');
         await this.#resumed.pause(PAUSED_MS, signal);
         continue;

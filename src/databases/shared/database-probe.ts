@@ -96,6 +96,8 @@ export interface DatabaseProbe {
   countRows(query: string, signal: AbortSignal): Promise<number>;
   /** Whether a transaction that has written to the table is still open, as far as can be seen. */
   hasOpenWrites(table: ProbedTable, signal: AbortSignal): Promise<boolean>;
+  /** Replaces `hasOpenWrites` where all tables are checked at once. Describes the transaction. */
+  findOpenWrite?(tables: readonly ProbedTable[], signal: AbortSignal): Promise<string | undefined>;
 }
 
 /** The largest of the numbers that are given; undefined if none is. */

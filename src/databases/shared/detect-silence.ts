@@ -50,8 +50,8 @@ export interface SilenceParts {
 /** Returns the same database, whose calls reject with ERR_TIMEOUT if a connection goes silent. */
 export function detectSilence(database: SqlDatabase, parts: SilenceParts): SqlDatabase {
   const detector = new SilenceDetector(database, parts);
-  const { dialect, label } = database;
-  return { dialect, label, connect: (signal) => detector.connect(signal) };
+  const { dialect, driver, label } = database;
+  return { dialect, driver, label, connect: (signal) => detector.connect(signal) };
 }
 
 class SilenceDetector {

@@ -5,6 +5,13 @@ import type { ColumnValue } from '../../contracts/index.ts';
 export interface SqlDatabase {
   /** Default: PostgreSQL. */
   readonly dialect?: 'mysql' | undefined;
+  /**
+   * Returns the options of a pool of `mysql2`, with which the binary log is read. It is a function,
+   * so that logging this object shows no password.
+   */
+  readonly driver?:
+    | (() => { readonly options: object; readonly maxConnections: number })
+    | undefined;
   /** How messages name the database. */
   readonly label: string;
   /** `signal` is aborted if the caller stops waiting. It may be ignored. */

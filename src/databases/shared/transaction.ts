@@ -30,6 +30,25 @@ export async function withConnection<T>(
   }
 }
 
+/** Returns a connection on which `prepare` has succeeded. The caller releases it. */
+export async function holdConnection(
+  database: SqlDatabase,
+  signal: AbortSignal,
+  prepare: ConnectionWork<void>,
+): Promise<SqlConnection> {
+  const connection = await connect(database, signal);
+  const leave = whenAborted(signal, () => connection.release(new Error('aborted')));
+  try {
+    await prepare(connection);
+    return connection;
+  } catch (error) {
+    connection.release(asError(error));
+    throw error;
+  } finally {
+    leave();
+  }
+}
+
 /** Rejects as soon as `signal` is aborted. A connection that arrives later is released. */
 function connect(database: SqlDatabase, signal: AbortSignal): Promise<SqlConnection> {
   return new Promise((resolve, reject) => {

@@ -235,12 +235,19 @@ async function refuseOpenWrites(
   { mappings, probes, run }: StreamAccess,
   shapes: readonly TableShape[],
 ): Promise<void> {
-  for (const shape of shapes) {
-    const [table] = bothSides(shape, mappings);
-    // The application may continue to write the rows that are not replicated.
-    if (table.mapping?.where !== undefined) continue;
-    if (await run(async (_, signal) => probes.source?.hasOpenWrites(table, signal))) {
-      throw stillWritten(`a transaction that writes to ${shape.name} is open`);
+  const { source } = probes;
+  // The application may continue to write the rows that are not replicated.
+  const tables = shapes
+    .map((shape) => bothSides(shape, mappings)[0])
+    .filter(({ mapping }) => mapping?.where === undefined);
+  if (source?.findOpenWrite !== undefined) {
+    const sign = await run(async (_, signal) => source.findOpenWrite?.(tables, signal));
+    if (sign !== undefined) throw stillWritten(sign);
+    return;
+  }
+  for (const table of tables) {
+    if (await run(async (_, signal) => source?.hasOpenWrites(table, signal))) {
+      throw stillWritten(`a transaction that writes to ${table.name} is open`);
     }
   }
 }

@@ -9,9 +9,20 @@ import { launch, type ServerProcess } from './server-process.ts';
 
 export type MysqlKind = 'mariadb' | 'mysql';
 
+export interface MysqlProcess extends ServerProcess {
+  /** Kills the server, and starts it again with its data. */
+  restart(): Promise<void>;
+}
+
 const run = promisify(execFile);
 /** Nobody needs the data after a crash. */
-const COMMON = ['--innodb-flush-log-at-trx-commit=0', '--innodb-doublewrite=0', '--skip-log-bin'];
+const COMMON = ['--innodb-flush-log-at-trx-commit=0', '--innodb-doublewrite=0'];
+const LOG = [
+  '--log-bin=binlog',
+  '--binlog-format=ROW',
+  '--sync-binlog=0',
+  '--log-bin-trust-function-creators=1',
+];
 const SETTINGS: Readonly<Record<MysqlKind, readonly string[]>> = {
   mariadb: ['--debug-no-sync', '--innodb-file-per-table=0', '--character-set-server=utf8mb4'],
   mysql: [
@@ -33,18 +44,19 @@ export function findMysqlProgram(kind: MysqlKind): string | undefined {
   });
 }
 
-/** Starts an empty server, whose user `root` has no password. `stop` removes its folder. */
+/** Starts an empty server with a binary log. `root` has no password. `stop` removes its folder. */
 export async function startMysql(
   kind: MysqlKind,
   program: string,
   flags: readonly string[] = [],
-): Promise<ServerProcess> {
+): Promise<MysqlProcess> {
   const folder = mkdtempSync(join(tmpdir(), `coxswain-${kind}-`));
   const remove = () => rmSync(folder, { recursive: true, force: true });
   const place = ['--no-defaults', `--datadir=${folder}/data`, `--user=${userInfo().username}`];
   const options = [...place, ...COMMON, ...SETTINGS[kind]];
   try {
-    if (kind === 'mysql') await run(program, [...options, '--initialize-insecure']);
+    if (kind === 'mysql')
+      await run(program, [...options, '--skip-log-bin', '--initialize-insecure']);
     else {
       const installer = join(dirname(program), '../bin/mariadb-install-db');
       await run(installer, [
@@ -55,12 +67,13 @@ export async function startMysql(
     }
     const port = await freePort();
     const address = [`--port=${port}`, '--bind-address=127.0.0.1', `--socket=${folder}/socket`];
-    const stop = await launch(
-      program,
-      [...options, ...address, '--max-connections=300', ...flags],
-      'ready for connections',
-    );
-    return { port, stop: () => stop().then(remove) };
+    const all = [...options, ...address, ...LOG, '--max-connections=300', ...flags];
+    const start = () => launch(program, all, 'ready for connections');
+    let stop = await start();
+    const restart = async () => {
+      stop = await stop().then(start);
+    };
+    return { port, restart, stop: () => stop().then(remove) };
   } catch (error) {
     remove();
     throw error;

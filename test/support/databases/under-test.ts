@@ -1,5 +1,7 @@
 // Every source and sink of `coxswain/databases` as the suites of the testkit need them.
+
 import {
+  type ChangeSource,
   fromMysql2,
   fromPg,
   fromSqlite,
@@ -14,6 +16,7 @@ import type { ChangeSinkUnderTest, ChangeSourceUnderTest } from 'coxswain/testki
 import type { Redis } from 'ioredis';
 import type mysql from 'mysql2/promise';
 import type pg from 'pg';
+import { BinlogSource } from '../../../src/databases/mysql/binlog/binlog-source.ts';
 import { mysqlDialect } from '../../../src/databases/mysql/mysql-dialect.ts';
 import { MysqlSource } from '../../../src/databases/mysql/mysql-source.ts';
 import * as timestamps from '../../../src/databases/postgres/source/timestamp-source.ts';
@@ -93,9 +96,18 @@ export async function postgresSink(pool: pg.Pool): Promise<ChangeSinkUnderTest> 
 const MARIADB_ITEMS = `drop table if exists items; create table items (id int primary key,
   name longtext character set utf8mb4 collate utf8mb4_bin)`;
 
-export async function mariadbSource(pool: mysql.Pool): Promise<ChangeSourceUnderTest> {
+export async function mariadbSource(
+  pool: mysql.Pool,
+  capture: 'binlog' | 'triggers',
+): Promise<ChangeSourceUnderTest> {
   await pool.query(MARIADB_ITEMS);
-  const make = () => new MysqlSource({ database: fromMysql2(pool), tables, clock });
+  const Source = capture === 'binlog' ? BinlogSource : MysqlSource;
+  const sources: ChangeSource[] = [];
+  const make = () => {
+    const source = new Source({ database: fromMysql2(pool), tables, clock, logger });
+    sources.push(source);
+    return source;
+  };
   const text = 'insert into items values (?, ?) on duplicate key update name = values(name)';
   return {
     source: make(),
@@ -111,7 +123,10 @@ export async function mariadbSource(pool: mysql.Pool): Promise<ChangeSourceUnder
         connection.release();
       };
     },
-    dispose: async () => void (await pool.query('drop table items')),
+    dispose: async () => {
+      for (const source of sources) source.close?.();
+      await pool.query('drop table items');
+    },
   };
 }
 

@@ -1,0 +1,254 @@
+// Change data capture from the binary log of MariaDB and MySQL. The log gives the keys of changed
+// rows, and this source reads the current rows with these keys. It writes nothing to the database.
+import type {
+  ChangedRows,
+  ChangeSource,
+  DescribeOptions,
+  OpenedSource,
+  SourceDescription,
+} from '../../../contracts/index.ts';
+import { CoxswainError } from '../../../errors.ts';
+import { openCursor, storedCursor } from '../../shared/source-cursor.ts';
+import { migratedSource } from '../../shared/source-errors.ts';
+import type { SqlConnection } from '../../shared/sql-database.ts';
+import { withConnection } from '../../shared/transaction.ts';
+import { hasTable, MysqlInstaller } from '../mysql-installer.ts';
+import { isIntact, readDefinitions } from '../mysql-layouts.ts';
+import { readServer } from '../mysql-server.ts';
+import { MysqlSource, type MysqlSourceOptions, readTriggerCursor } from '../mysql-source.ts';
+import { objectToHiddenLocks } from '../mysql-table-lock.ts';
+import { MysqlTableReader } from '../mysql-table-reader.ts';
+import { FormerTriggers } from './former-triggers.ts';
+import { LogBatches } from './log-batches.ts';
+import { type BinlogCursor, type LogProgress, readLogCursor } from './log-cursor.ts';
+import { findServerObstacles, objectTo } from './log-obstacles.ts';
+import { IdleSnapshot, LogRounds } from './log-rounds.ts';
+import {
+  type LogSettings,
+  positionOf,
+  readGtids,
+  readLogEnd,
+  readLogSettings,
+  readVisibleEnd,
+} from './log-server.ts';
+import { findTableObstacles, readLogLayouts, readLogTables } from './log-tables.ts';
+import type { BinlogTail } from './log-tail.ts';
+import { type DescribedLog, openLog } from './open-log.ts';
+
+/** About ten seconds. */
+const VISIBILITY_TRIES = 4000;
+
+export class BinlogSource extends MysqlTableReader implements ChangeSource {
+  readonly #options: MysqlSourceOptions;
+  readonly #former: FormerTriggers;
+  readonly #snapshot = new IdleSnapshot();
+  /** An error if the log cannot be read. */
+  #described: DescribedLog | CoxswainError | undefined;
+  /** The result of `readDefinitions` before the tables were last found unchanged. */
+  #definitions: string | undefined;
+  #cursor: BinlogCursor | undefined;
+  #tail: BinlogTail | undefined;
+  #batches: LogBatches | undefined;
+  /** The snapshot serves a sink that has stored this, or more. Undefined within a round. */
+  #delivered: LogProgress | undefined;
+  /** The source that a stream has had so far, until its last records have been read. */
+  #triggers: MysqlSource | undefined;
+  #isRemovalDue = false;
+
+  constructor(options: MysqlSourceOptions) {
+    super(options);
+    this.#options = options;
+    this.#former = new FormerTriggers(options);
+  }
+
+  describe(signal: AbortSignal, options: DescribeOptions = {}): Promise<SourceDescription> {
+    const { database, tables: mappings } = this.#options;
+    return withConnection(database, signal, async (connection) => {
+      const settings = await readLogSettings(connection);
+      const ofServer = await findServerObstacles(connection, database, settings);
+      const start = ofServer.length === 0 ? await readStart(connection, settings) : undefined;
+      const found = await readLogTables(connection, database, mappings, options);
+      const ofTables = await findTableObstacles(connection, database, found.graph);
+      const objection = await objectTo(connection, database, [...ofServer, ...ofTables]);
+      const objections = objection === undefined ? [] : [objection];
+      // A stream that moves to the log has to drop its triggers.
+      if (objection !== undefined && (await hasTable(connection, 'coxswain_reader'))) {
+        objections.push(...(await objectToHiddenLocks(connection, database.label)));
+      }
+      this.#described =
+        start === undefined || objection !== undefined
+          ? new CoxswainError('ERR_SCHEMA', String(objection))
+          : { ...found, ...start, settings };
+      this.tables = found.tables;
+      this.#definitions = undefined;
+      const shapes = found.tables.map(({ shape }) => shape);
+      return { database: database.label, tables: shapes, suspended: found.suspended, objections };
+    });
+  }
+
+  #description(): DescribedLog {
+    if (this.#described instanceof CoxswainError) throw this.#described;
+    return openCursor(this.#described);
+  }
+
+  /** A stream that had triggers takes its place in the log, and then reads their last records. */
+  async open(
+    text: string | undefined,
+    stream: string,
+    signal: AbortSignal,
+    options: DescribeOptions = {},
+  ): Promise<OpenedSource> {
+    const { database } = this.#options;
+    this.#description();
+    this.#triggers = undefined;
+    if (text === undefined || readTriggerCursor(text) === undefined) {
+      const known = storedCursor(database, text, readLogCursor);
+      const incomplete = await this.#openLog(known, signal);
+      const names = this.tables.map(({ shape }) => shape.name);
+      const complete = names.filter((name) => !incomplete.includes(name));
+      this.unreadable.restore(known?.unreadable, complete);
+      return { cursor: this.#write(), incomplete };
+    }
+    const triggers = new MysqlSource(this.#options, this.unreadable);
+    const [objection] = (await triggers.describe(signal, options)).objections ?? [];
+    if (objection !== undefined) throw new CoxswainError('ERR_SCHEMA', objection);
+    await this.#openLog(undefined, signal);
+    const opened = await triggers.open(text, stream, signal, options);
+    this.#triggers = triggers;
+    return opened;
+  }
+
+  /** Returns the tables to copy. */
+  async #openLog(known: BinlogCursor | undefined, signal: AbortSignal): Promise<readonly string[]> {
+    const { clock, database } = this.#options;
+    const described = this.#description();
+    this.#tail?.close();
+    // The snapshot is kept if it can be, or else a copy for a cascade would cause the next one.
+    if (!this.#continues(known?.binlog)) this.#snapshot.replace();
+    const { cursor, incomplete, tail } = await withConnection(database, signal, (connection) =>
+      openLog(connection, this.#options, described, known, signal),
+    );
+    const { graph, settings, tables } = described;
+    const place = { from: cursor.binlog, checked: positionOf(cursor.checked) };
+    const parts = { database, clock, settings, graph, tail, snapshot: this.#snapshot };
+    const rounds = new LogRounds({ ...parts, ...place });
+    [this.#cursor, this.#tail, this.#delivered] = [cursor, tail, cursor.binlog];
+    this.#batches = new LogBatches(rounds, tables, this.unreadable);
+    this.#isRemovalDue = true;
+    if (known === undefined) await rounds.begin(signal);
+    return incomplete;
+  }
+
+  #continues(stored: LogProgress | undefined): boolean {
+    const delivered = this.#delivered;
+    if (stored === undefined || delivered?.server !== stored.server) return false;
+    return positionOf(stored) >= positionOf(delivered);
+  }
+
+  #write(cursor: BinlogCursor = openCursor(this.#cursor)): string {
+    const { formerReader } = openCursor(this.#cursor);
+    return JSON.stringify({ ...cursor, formerReader, unreadable: this.unreadable.stored });
+  }
+
+  async read(signal: AbortSignal): Promise<ChangedRows> {
+    if (this.#triggers !== undefined) return this.#readRecords(this.#triggers, signal);
+    if (this.#isRemovalDue) await this.#removeTriggers(signal);
+    const { database, logger } = this.#options;
+    const batches = openCursor(this.#batches);
+    const [before, snapshot] = [this.#delivered, this.#snapshot.connection];
+    const { gaps, to, ...batch } = await withConnection(database, signal, (connection) =>
+      batches.read(connection, signal),
+    ).catch((error: unknown) => {
+      // A new snapshot no longer has the children of the rows that were not delivered.
+      if (this.#snapshot.connection !== snapshot) this.#delivered = undefined;
+      throw error;
+    });
+    const incomplete = this.tables.flatMap(({ name, shape }) => {
+      const reason = gaps.get(name);
+      if (reason === undefined) return [];
+      logger.warn({ table: name }, `${database.label}: table ${name} is copied again: ${reason}`);
+      return shape.name;
+    });
+    const isEmpty = batch.changes.length + incomplete.length === 0;
+    this.#delivered = isEmpty && to !== undefined ? (before ?? to) : to;
+    if (to !== undefined) this.#cursor = { ...openCursor(this.#cursor), binlog: to };
+    return { ...batch, incomplete, to: this.#write() };
+  }
+
+  /** A complete batch of the triggers has all that was committed before the place in the log. */
+  async #readRecords(triggers: MysqlSource, signal: AbortSignal): Promise<ChangedRows> {
+    const batch = await triggers.read(signal);
+    if (!batch.isComplete) return batch;
+    await triggers.checkLayout(signal);
+    const formerReader = readTriggerCursor(batch.to)?.mysqlReader;
+    this.#cursor = { ...openCursor(this.#cursor), formerReader };
+    this.#triggers = undefined;
+    return { ...batch, to: this.#write(), isComplete: false };
+  }
+
+  /** The sink has stored a cursor for the log by now. */
+  async #removeTriggers(signal: AbortSignal): Promise<void> {
+    this.#isRemovalDue = false;
+    const { formerReader } = openCursor(this.#cursor);
+    if (formerReader === undefined || !(await this.#former.tryRemoving(formerReader, signal)))
+      return;
+    this.#cursor = { ...openCursor(this.#cursor), formerReader: undefined };
+  }
+
+  /** The log has the migrations. This finds new settings, and changes that were not logged. */
+  checkLayout(signal: AbortSignal): Promise<void> {
+    if (this.#triggers !== undefined) return this.#triggers.checkLayout(signal);
+    const { database, tables: mappings } = this.#options;
+    return withConnection(database, signal, async (connection) => {
+      const settings = await readLogSettings(connection);
+      if (JSON.stringify(settings) !== JSON.stringify(this.#description().settings)) {
+        throw migratedSource(database, 'a setting of the server has changed');
+      }
+      const definitions = await readDefinitions(connection, this.tables);
+      // Any statement may have corrected a table that is suspended.
+      const isSame = this.tables.length === mappings.length && definitions === this.#definitions;
+      const { tables } = isSame
+        ? { tables: this.tables }
+        : await readLogTables(connection, database, mappings, { isPartial: true });
+      const now = await readLogLayouts(connection, tables, settings);
+      const altered = [...this.tables, ...tables].find(
+        ({ shape }) => !isIntact(shape.name, openCursor(this.#cursor), now),
+      );
+      if (altered) throw migratedSource(database, `table ${altered.name} has been altered`);
+      this.#definitions = definitions;
+    });
+  }
+
+  async release(cursor: string, signal: AbortSignal): Promise<string> {
+    if (this.#triggers !== undefined) return this.#triggers.release(cursor, signal);
+    await this.checkLayout(signal);
+    await this.#removeTriggers(signal);
+    return this.#write(readLogCursor(cursor));
+  }
+
+  close(): void {
+    this.#tail?.close();
+    this.#snapshot.replace();
+  }
+
+  async forget(cursor: string | undefined, signal: AbortSignal): Promise<void> {
+    this.close();
+    if (cursor === undefined) return;
+    const reader = readTriggerCursor(cursor)?.mysqlReader ?? readLogCursor(cursor)?.formerReader;
+    if (reader) await new MysqlInstaller(this.#options).removeReaders([reader], signal);
+  }
+}
+
+async function readStart(
+  connection: SqlConnection,
+  settings: LogSettings,
+): Promise<Pick<DescribedLog, 'schema' | 'place' | 'gtids'>> {
+  const { schema } = await readServer(connection);
+  const gtids = await readGtids(connection, settings);
+  const end = await readLogEnd(connection, settings);
+  const place = await readVisibleEnd(connection, settings, VISIBILITY_TRIES);
+  if (place === undefined) {
+    throw new Error('commits are always under way; if none hangs, set gtid_mode = ON');
+  }
+  return { schema, place, gtids: positionOf(end) <= positionOf(place) ? gtids : undefined };
+}

@@ -1,0 +1,262 @@
+// The binary log as the source of changes: its rules, its refusals, and the move from triggers.
+import { fromMysql2, type SqlDatabase, syncTables } from 'coxswain/databases';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { createMemoryTarget } from '../support/databases/followed.ts';
+import { type LoggedDatabase, openLogged } from '../support/databases/logged.ts';
+import { mariadb } from '../support/databases/mariadb.ts';
+
+const ITEMS = 'create table items (id int primary key, n int); insert into items values (1, 0)';
+const FAMILY = `create table a (id int primary key);
+  create table b (id int primary key, a int,
+    foreign key (a) references a (id) on delete cascade on update cascade);
+  create table c (id int primary key, b int, foreign key (b) references b (id) on delete set null);
+  insert into a values (1), (2); insert into b values (1, 1), (2, 2);
+  insert into c values (1, 1), (2, 2)`;
+const INSTALLED = `select trigger_name from information_schema.triggers
+  where trigger_schema = database() union select table_name from information_schema.tables
+  where table_schema = database() and table_name like 'coxswain%'`;
+
+describe.skipIf(mariadb === undefined)('the binary log', () => {
+  let db: LoggedDatabase;
+  beforeEach(async () => {
+    db = await openLogged(mariadb);
+  });
+  afterEach(() => db.close());
+
+  test('shows cascades through tables that are not replicated, without a copy', async () => {
+    await db.run(FAMILY);
+    const { copied, rows, sync } = await db.start(['c']);
+    await db.run('update b set a = 1 where id = 2; delete from a where id = 1');
+    await sync.caughtUp();
+    expect([rows('c'), copied(), await db.select(INSTALLED)]).toEqual([['1,', '2,'], [], []]);
+  });
+
+  test('copies the children after a cascade that no snapshot has seen', async () => {
+    await db.run(FAMILY);
+    const target = await db.start(['a', 'b', 'c']);
+    await target.sync.close();
+    await db.run('delete from a where id = 1');
+    const { copied, rows, sync } = await db.start(['a', 'b', 'c'], { target });
+    expect([rows('b'), rows('c'), copied()]).toEqual([['2,2'], ['1,', '2,2'], ['b', 'c']]);
+    await db.run('update a set id = 3');
+    await sync.caughtUp();
+    expect([rows('a'), rows('b'), copied()]).toEqual([['3'], ['2,3'], []]);
+  });
+
+  test('delivers transactions whole, whenever they commit', async () => {
+    await db.run(`create table money (id int primary key, n int);
+      insert into money values ${Array.from({ length: 200 }, (_, id) => `(${id}, 0)`)}`);
+    // Before each statement of the stream, money moves from the first account to a fresh one.
+    let [moves, isMoving] = [0, false];
+    const plain = fromMysql2(db.openPool({}));
+    const from: SqlDatabase = {
+      ...plain,
+      connect: async () => {
+        const connection = await plain.connect();
+        const query: typeof connection.query = async (text, values) => {
+          const move = `update money set n = n + if(id, 1, -1) where id in (0, ${moves + 1})`;
+          if (isMoving && ++moves < 200) await db.run(move);
+          return connection.query(text, values);
+        };
+        return { query, release: (error) => connection.release(error) };
+      },
+    };
+    const { rows, sync } = await db.start(['money'], { from });
+    isMoving = true;
+    for (let round = 0; round < 3; round++) {
+      await sync.caughtUp();
+      const amounts = rows('money').map((row) => Number(row.split(',')[1]));
+      expect([amounts.reduce((sum, n) => sum + n), amounts.includes(1)]).toEqual([0, true]);
+    }
+  });
+
+  test.each([
+    ["enum('z', 'it''s x', 'a,b', '1')", "'z'", "'it''s x'", "'a,b'", "'1'"],
+    ['bigint unsigned', '0', '9223372036854775808', '18446744073709551615'],
+    ['bigint', '-9223372036854775808', '-9007199254740993', '9007199254740993'],
+    ['int unsigned', '2147483648', '4294967295'],
+    ['mediumint', '-8388608', '8388607'],
+    ['int(6) zerofill', '42'],
+    ['bit(64)', '0', '18446744073709551615'],
+    ['decimal(60, 2)', '0', '-0.5', '1000000000.01', `${'9'.repeat(57)}1`],
+    ['decimal(10, 0)', '0', '-7', '1000000000'],
+    ['timestamp(3)', "'2024-03-01 10:00:00'", "'2024-03-01 10:00:00.012'"],
+    ['datetime(5)', "'0001-01-01 00:00:00'", "'9999-12-31 23:59:59.00001'"],
+    ['date', "'0001-01-01'", "'2024-02-29'"],
+    ['year', '0', '1901', '2155'],
+    ['binary(4)', "''", "x'0100'", "x'ff'"],
+    ['varbinary(4)', "''", "x'00'", "x'ff'"],
+    ['char(100) charset utf8mb4', "''", "'a '", "'😀'", "x'efbfbd62'"],
+    ['varchar(4) charset latin1 collate latin1_bin', "'é'", "x'80'", "x'81'", "x'9d9f'"],
+  ])('deletes by a key of the type %s', async (type, ...values) => {
+    await db.run(`create table typed (n int, k ${type} not null primary key);
+      insert into typed values ${values.map((value) => `(1, ${value})`)}`);
+    const { copied, rows, sync } = await db.start(['typed']);
+    await db.run('update typed set n = 2');
+    await sync.caughtUp();
+    expect(rows('typed').map((row) => row[0])).toEqual(values.map(() => '2'));
+    await db.run('delete from typed');
+    await sync.caughtUp();
+    expect([rows('typed'), copied()]).toEqual([[], []]);
+  });
+
+  test.each(['time(3)', 'float', "set('a')", 'varchar(4) charset sjis'])(
+    'refuses a key of the type %s, which it would misread',
+    async (type) => {
+      await db.run(`create table typed (k ${type} primary key)`);
+      await expect(db.start('all')).rejects.toThrow(/a key without the type .*capture: 'triggers'/);
+    },
+  );
+
+  test.each([
+    ['truncate items', []],
+    ['/* why */ alter table items modify n int first; update items set n = 7', ['7,1']],
+    ['create table fresh like items; rename table items to old, fresh to items', []],
+    ["set binlog_format = 'STATEMENT'; update items set n = 5", ['1,5']],
+  ])('copies only after what it does not understand: %s', async (statement, expected) => {
+    await db.run(ITEMS);
+    const { copied, rows, sync } = await db.start(['items']);
+    await db.run('create table items_2 (id int); drop table items_2; analyze table items');
+    await sync.caughtUp();
+    expect(copied()).toEqual([]);
+    await (await db.session()).query(statement);
+    await sync.caughtUp();
+    expect([rows('items'), copied()]).toEqual([expected, ['items']]);
+  });
+
+  test('reads rows that were logged before a migration, and copies only that table', async () => {
+    await db.run(`${ITEMS}; create table other (id int primary key)`);
+    const target = await db.start(['items', 'other']);
+    await target.sync.close();
+    await db.run(`update items set n = 1; alter table items drop n; insert into other values (1)`);
+    const { copied, rows } = await db.start(['items', 'other'], { target });
+    expect([rows('items'), rows('other'), copied()]).toEqual([['1'], ['1'], ['items']]);
+  });
+
+  test('follows minimal images, hidden columns, and XA transactions', async () => {
+    const isMariadb = /MariaDB/.test(String(await db.select('select version()')));
+    const hidden = isMariadb ? 'unique (t)' : 'index ((length(t)))';
+    await db.run(`create table odd (t text, ${hidden}); alter table odd add id int primary key`);
+    const { copied, rows, sync } = await db.start(['odd']);
+    const session = await db.session();
+    await session.query(`set binlog_row_image = 'MINIMAL'; insert into odd values ('a', 1);
+      xa start '${db.name}'; update odd set id = 2; xa end '${db.name}'; xa prepare '${db.name}'`);
+    await sync.caughtUp();
+    const before = rows('odd');
+    await session.query(`xa commit '${db.name}'`);
+    await sync.caughtUp();
+    expect([before, rows('odd'), copied()]).toEqual([['a,1'], ['a,2'], []]);
+  });
+
+  test.each([
+    ['drop table items; create table items (id int primary key, n int)', 'dropped and created'],
+    ['set sql_log_bin = 0; drop table items; create table items (id int primary key)', 'replaced'],
+  ])('stops, and keeps the target, after: %s', async (statement, reason) => {
+    await db.run(ITEMS);
+    const target = await db.start(['items']);
+    await (await db.session()).query(statement);
+    await expect(target.sync.caughtUp()).rejects.toThrow(reason);
+    await expect(db.start(['items'], { target })).rejects.toMatchObject({ code: 'ERR_COMPACTED' });
+    expect(target.rows('items')).toEqual(['1,0']);
+    expect((await db.start(['items'], { target, onLost: 'resync' })).rows('items')).toEqual([]);
+  });
+
+  test('remembers a dropped table while the others continue', async () => {
+    await db.run(`${ITEMS}; create table other (id int primary key)`);
+    const { rows, sync } = await db.start(['items', 'other'], { pollMs: 10 });
+    await db.run('drop table items; insert into other values (1)');
+    await expect.poll(() => rows('other')).toEqual(['1']);
+    await db.run('create table items (id int primary key, n int)');
+    await expect.poll(() => sync.status().state).toBe('stopped');
+    expect(rows('items')).toEqual(['1,0']);
+  });
+
+  test('stops at another database on the same server', async () => {
+    const other = await openLogged(mariadb);
+    await Promise.all([db.run(ITEMS), other.run('create table items (id int primary key, n int)')]);
+    const target = await db.start(['items']);
+    await target.sync.close();
+    const starting = other.start(['items'], { target }).finally(() => other.close());
+    await expect(starting).rejects.toThrow('this is another database');
+  });
+
+  test('names all missing grants at once, and works with those alone', async () => {
+    const account = `${db.name.slice(-20)}@'127.0.0.1'`;
+    await db.run(`${FAMILY}; create user ${account}; grant select on ${db.name}.* to ${account}`);
+    const start = (connectionLimit: number) => {
+      const pool = db.openPool({ user: db.name.slice(-20), connectionLimit });
+      return db.start(['b'], { from: fromMysql2(pool) });
+    };
+    try {
+      const message = await start(3).then(String, (error) => error.message);
+      expect(message).toMatch(/last_insert_id.*replication slave, replication client, process on/);
+      await db.run(message.split('run this: ')[1]);
+      await expect(start(2)).rejects.toThrow('connectionLimit of at least 3');
+      const { rows, sync } = await start(3);
+      await db.run('delete from a where id = 1');
+      await sync.caughtUp();
+      expect(rows('b')).toEqual(['2,2']);
+      await db.run(`revoke select on ${db.name}.* from ${account};
+        grant select on ${db.name}.a to ${account}; grant select (id) on ${db.name}.b to ${account}`);
+      await expect(start(3)).rejects.toThrow(/grant select on .*`b`/);
+    } finally {
+      await db.run(`drop user ${account}`);
+    }
+  });
+
+  test('lets other tables pass a locked one, whose changes survive a restart', async () => {
+    await db.run(`${ITEMS}; create table other (id int primary key)`);
+    const target = await db.start(['items', 'other']);
+    const session = await db.session();
+    await session.query('lock tables items write; update items set n = 1');
+    await db.run('insert into other values (1)');
+    const waiting = target.sync.caughtUp().then(String, () => 'closed');
+    await expect.poll(() => target.rows('other')).toEqual(['1']);
+    await target.sync.close();
+    await session.query('unlock tables');
+    const { copied, rows } = await db.start(['items', 'other'], { target });
+    expect([await waiting, rows('items'), copied()]).toEqual(['closed', ['1,1'], []]);
+  });
+
+  test('lets cutOver see a transaction from a session in another database', async () => {
+    const other = await openLogged(mariadb);
+    await db.run(FAMILY);
+    await other.run('create table b (id int primary key, a int)');
+    const [from, to] = [fromMysql2(db.pool), fromMysql2(other.pool)];
+    const sync = await syncTables({ from, to, tables: ['b'], capture: 'binlog' });
+    const session = await other.session();
+    try {
+      await session.query(`begin; delete from ${db.name}.a`);
+      await expect(sync.cutOver({ quietMs: 0 })).rejects.toThrow(/transaction.* is open/);
+    } finally {
+      await sync.close();
+      await other.close();
+    }
+  });
+
+  test('takes over from triggers without a copy, and removes them', async () => {
+    await db.run(FAMILY);
+    const target = createMemoryTarget();
+    await (await db.start(['b'], { target, capture: 'triggers' })).sync.close();
+    target.copied();
+    await db.run('delete from a where id = 1; insert into b values (3, 2)');
+    const { copied, rows, sync } = await db.start(['b'], { target });
+    expect([rows('b'), await db.select(INSTALLED)]).toEqual([['2,2', '3,2'], []]);
+    await db.run('update a set id = 4');
+    await sync.caughtUp();
+    expect([rows('b'), copied()]).toEqual([['2,4', '3,4'], []]);
+  });
+
+  test('leaves the triggers of a table that is in use, until it is free', async () => {
+    await db.run(ITEMS);
+    const target = await db.start(['items'], { capture: 'triggers' });
+    await target.sync.close();
+    const session = await db.session();
+    await session.query('begin; select * from items');
+    const { later, rows, warnings } = await db.start(['items'], { target });
+    await session.query('update items set n = 1; commit');
+    await later();
+    expect(String(warnings)).toContain('cannot be dropped yet');
+    expect([rows('items'), await db.select(INSTALLED)]).toEqual([['1,1'], []]);
+  });
+});
