@@ -197,7 +197,8 @@ describe.skipIf(mariadb === undefined)('the binary log', () => {
       await sync.caughtUp();
       expect(rows('b')).toEqual(['2,2']);
       await db.run(`revoke select on ${db.name}.* from ${account};
-        grant select on ${db.name}.a to ${account}; grant select (id) on ${db.name}.b to ${account}`);
+        grant select on ${db.name}.a to ${account};
+        grant select (id) on ${db.name}.b to ${account}`);
       await expect(start(3)).rejects.toThrow(/grant select on .*`b`/);
     } finally {
       await db.run(`drop user ${account}`);
