@@ -10,6 +10,7 @@ import {
   triggers,
 } from './databases/followers.ts';
 import { measureBusyCopy, ORDERS_PER_SECOND } from './databases/measure-busy-copy.ts';
+import { capturesTable, measureCaptures } from './databases/measure-captures.ts';
 import {
   type FollowerResult,
   measureFollower,
@@ -111,9 +112,15 @@ async function measureCosts(
   progress('databases: the cost of triggers');
   const load = { ...(smoke ? { rows: 200, singles: 20 } : UPDATED), rounds };
   const costs = await measureTriggers(servers, load);
+  progress('databases: the binary log beside triggers');
+  const captures = await measureCaptures(servers, load);
   return {
-    tables: [busyCopyTable(rows, plainMs, checkedMs), triggersTable(load.rows, costs)],
-    records: [{ work: 'busy copy', rows, plainMs, checkedMs }, ...costs],
+    tables: [
+      busyCopyTable(rows, plainMs, checkedMs),
+      triggersTable(load.rows, costs),
+      capturesTable(load, captures),
+    ],
+    records: [{ work: 'busy copy', rows, plainMs, checkedMs }, ...costs, ...captures],
   };
 }
 

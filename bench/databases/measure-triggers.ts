@@ -51,8 +51,8 @@ export async function measureTriggers(
   };
   try {
     await measure('PostgreSQL', { from: fromPg(pair.from), run: (text) => pair.from.query(text) });
-    await withMysql('mariadb', (source) => measure('MariaDB', source));
-    await withMysql('mysql', (source) => measure('MySQL', source));
+    await withMysql('mariadb', (pool) => measure('MariaDB', sourceOf(pool)));
+    await withMysql('mysql', (pool) => measure('MySQL', sourceOf(pool)));
     const file = findSqliteDrivers().drivers[0]?.open(':memory:');
     if (file !== undefined) {
       await measure('SQLite', { from: fromSqlite(file), run: (text) => file.exec(text) });
@@ -64,7 +64,14 @@ export async function measureTriggers(
   }
 }
 
-async function withMysql(kind: MysqlKind, work: (source: Source) => Promise<void>): Promise<void> {
+function sourceOf(pool: mysql.Pool): Source {
+  return { from: fromMysql2(pool), run: (text) => pool.query(text) };
+}
+
+export async function withMysql(
+  kind: MysqlKind,
+  work: (pool: mysql.Pool) => Promise<void>,
+): Promise<void> {
   const program = findMysqlProgram(kind);
   if (program === undefined) return;
   const { port, stop } = await startMysql(kind, program);
@@ -75,7 +82,7 @@ async function withMysql(kind: MysqlKind, work: (source: Source) => Promise<void
   ];
   try {
     await admin.query('create database bench');
-    await work({ from: fromMysql2(pool), run: (text) => pool.query(text) });
+    await work(pool);
   } finally {
     await Promise.all([admin.end(), pool.end()]).finally(stop);
   }
@@ -93,7 +100,13 @@ async function measureSource(
     await run(`create table ${table} (id integer primary key, n integer, name text)`);
     await run(`insert into ${table} values ${values}`);
   }
-  const sync = await syncTables({ from, to, tables: ['captured'], createTables: true });
+  const sync = await syncTables({
+    from,
+    to,
+    tables: ['captured'],
+    createTables: true,
+    capture: 'triggers',
+  });
   await sync.close();
   const times: UpdateTimes = {
     single: { plain: [], captured: [] },

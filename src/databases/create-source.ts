@@ -56,7 +56,7 @@ export function createSource(
 }
 
 function readsBinlog(options: SyncTablesOptions): boolean {
-  return dialectOf(options) === 'mysql' && options.capture === 'binlog';
+  return dialectOf(options) === 'mysql' && options.capture !== 'triggers';
 }
 
 function dialectOf({ from }: SyncTablesOptions): 'postgres' | 'mysql' | 'sqlite' | undefined {

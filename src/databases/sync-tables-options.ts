@@ -76,11 +76,10 @@ export interface SyncTablesOptions {
   /** Default true. Pass false to run it with `whileLeader`. */
   readonly start?: boolean | undefined;
   /**
-   * How changes are found. `binlog` reads the binary log of MariaDB or MySQL, and leaves the
-   * application alone. `triggers` capture every change.
-   * `timestamps` needs no more than the
-   * permission to read, but each table must have a column with the time of the last write, which
-   * the server sets, and an index that begins with it. Default `triggers`.
+   * How changes are found. `binlog` reads the binary log of MariaDB or MySQL, and is the default
+   * there. `triggers`, the default elsewhere, record each change. `timestamps`, in PostgreSQL,
+   * needs no more than the permission to read, but each table must have a column with the time of
+   * the last write, which the server sets, and an index that begins with it.
    */
   readonly capture?: 'binlog' | 'triggers' | 'timestamps' | undefined;
   /**
@@ -92,7 +91,8 @@ export interface SyncTablesOptions {
   /**
    * How often to look for deleted rows, in ms, which means comparing all keys. It accepts that they
    * stay in the target until then: with timestamps and no `deletedColumn`, or after a `truncate` in
-   * MariaDB or MySQL without the privilege `process`. Default: 1 hour with timestamps, else never.
+   * MariaDB or MySQL with triggers and without the privilege `process`. Default: 1 hour with
+   * timestamps, else never.
    */
   readonly sweepMs?: number | undefined;
   /**

@@ -30,12 +30,7 @@ const ODDITIES = {
     ['sales.orders', '"Order Items"', '"a.b"', 'sales."x""y"', 'parted', 'child'],
     ['added', 'parent'],
   ],
-  mysql: [
-    `${keyed('`Order Items`')} create sequence ids;
-    ${keyed('versioned')} alter table versioned add system versioning`,
-    ['`Order Items`', 'versioned'],
-    [],
-  ],
+  mysql: [`${keyed('`Order Items`')} create sequence ids`, ['`Order Items`'], []],
   sqlite: [
     `${keyed('"Order Items"')} ${keyed('sqlites')} create virtual table words using fts5 (text);
     create table counted (id integer primary key autoincrement); insert into counted values (1);
@@ -44,6 +39,17 @@ const ODDITIES = {
     ['words'],
   ],
 } as const;
+
+test.skipIf(!has('mysql'))(
+  'a table with system versioning is taken only with triggers',
+  async () => {
+    const versioned = `${keyed('versioned')} alter table versioned add system versioning`;
+    const { from, to } = await open('mysql', 'mysql', versioned);
+    await expect(streams.start(from, to, 'all', CREATING)).rejects.toThrow('system versioning');
+    await streams.start(from, to, 'all', { ...CREATING, capture: 'triggers' });
+    expect(await to.rows('select * from versioned')).toEqual(['1']);
+  },
+);
 
 describe.each(KINDS)("tables: 'all' in %s", (kind) => {
   test.skipIf(!has(kind))('takes every table, names the others, and adds new ones', async () => {

@@ -248,6 +248,15 @@ describe.skipIf(mariadb === undefined)('the binary log', () => {
     expect([rows('b'), copied()]).toEqual([['2,4', '3,4'], []]);
   });
 
+  test('warns of the triggers that another stream has left', async () => {
+    await db.run(ITEMS);
+    await (await db.start(['items'], { capture: 'triggers' })).sync.close();
+    await db.run("update coxswain_reader set seen_at = seen_at - interval '2' minute");
+    const { later, warnings } = await db.start(['items']);
+    await later();
+    expect(warnings).toEqual([expect.stringContaining('is not running')]);
+  });
+
   test('leaves the triggers of a table that is in use, until it is free', async () => {
     await db.run(ITEMS);
     const target = await db.start(['items'], { capture: 'triggers' });

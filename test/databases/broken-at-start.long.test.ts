@@ -76,6 +76,7 @@ describe.each(KINDS.filter((kind) => has(kind)))('a restart between two %s datab
     const options = {
       from: role.database,
       name: 'growing',
+      capture: 'triggers',
       ...(kind === 'mysql' && { sweepMs: 3_600_000 }),
     };
     await expect(restart(options)).rejects.toThrow(/grant trigger on/);

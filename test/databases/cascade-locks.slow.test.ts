@@ -18,7 +18,7 @@ async function start() {
   ]) {
     await pool.query(text);
   }
-  const followed = await follow({ from: fromMysql2(pool), tables: ['item'] });
+  const followed = await follow({ from: fromMysql2(pool), tables: ['item'], capture: 'triggers' });
   onTestFinished(() => followed.sync.close().then(drop));
   followed.copied();
   return { ...followed, pool };

@@ -80,7 +80,7 @@ test.skipIf(!has('mysql'))('an account that cannot see a truncate needs sweepMs'
     `create table t (id int primary key); grant all on ${from.name}.* to ${role.name}`,
   );
   const start = (options: object) =>
-    streams.start(role, to, ['t'], { createTables: true, ...options });
+    streams.start(role, to, ['t'], { capture: 'triggers', createTables: true, ...options });
   await expect(start({})).rejects.toThrow('the option sweepMs, or run this: grant process on *.*');
   const sync = await start({ sweepMs: 60_000 });
   expect(sync.status().blindSpots).toMatchObject([{ table: 't', acceptedBy: 'sweepMs' }]);

@@ -64,11 +64,15 @@ describe.each(kinds.flatMap((one) => kinds.map((other) => [one, other] as const)
     test('proposed tables and created ones take every row', async () => {
       const [from, to] = [place(sources, source), place(targets, target)];
       const names = ['order', 'lines'];
-      const error = await streams.start(from, to, names).catch((reason: Error) => reason);
+      // A key with a time needs triggers in MariaDB and MySQL.
+      const capture = 'triggers';
+      const error = await streams
+        .start(from, to, names, { capture })
+        .catch((reason: Error) => reason);
       expect(error).toMatchObject({ code: 'ERR_SCHEMA' });
       await to.run(String(error).split('does not exist: ')[1] ?? '');
       for (const createTables of [false, true]) {
-        const sync = await streams.start(from, to, names, { createTables });
+        const sync = await streams.start(from, to, names, { capture, createTables });
         if (source === 'mysql' && target === 'sqlite' && !createTables) {
           // The integers of SQLite have a sign. No later pair reads this source.
           await expect(sync.caughtUp()).rejects.toThrow('has too many digits');

@@ -17,7 +17,7 @@ afterEach(async () => {
 });
 
 async function open(kind: Kind, statements = 'select 1'): Promise<Place> {
-  const place = await openPlace(kind, `created_${places.length}`);
+  const place = await openPlace(kind, `created_${places.length}`, 3);
   places.push(place);
   await place.run(statements);
   return place;

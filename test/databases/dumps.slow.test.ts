@@ -147,7 +147,7 @@ describe.each(KINDS.filter((kind) => has('postgres', kind) && programs))('in %s'
 
   test('a stream whose target was wiped leaves no second reader', async () => {
     const [from, to] = [await open(kind, FILLED), await open('postgres')];
-    const sync = await streams.start(from, to, ['t'], named);
+    const sync = await streams.start(from, to, ['t'], { ...named, capture: 'triggers' });
     await to.run('drop schema coxswain cascade; drop table t');
     await sync.caughtUp();
     expect(await to.rows('select id from t')).toEqual(['1', '2']);

@@ -10,14 +10,19 @@ describe.skipIf(lacks('mariadb'))('the stream of a former list of tables', () =>
     const { both, from, sync, table, to } = sides('mariadb', 'mariadb');
     const [kept, added] = [`${table}_kept`, `${table}_added`];
     await both(`create table ${kept} (id int primary key); create table ${added} like ${kept}`);
-    const former = () => sync([kept], formerOptions);
+    const former = () => sync([kept], { capture: 'triggers', ...formerOptions });
     await (await former()).close();
     let aheadMs = 0;
     const clock = { ...systemClock, now: () => systemClock.now() + aheadMs };
     const warnings: string[] = [];
     const warn = (_: object, message: string) => warnings.push(message);
     const logger = { debug() {}, info() {}, warn, error: warn };
-    const stream = await sync([kept, added], { clock, logger, pollMs: 3_600_000 });
+    const stream = await sync([kept, added], {
+      capture: 'triggers',
+      clock,
+      logger,
+      pollMs: 3_600_000,
+    });
     await from.run(`insert into ${kept} values (1), (2)`);
     /** Returns the numbers of change records and of triggers for the table in both lists. */
     const after = async (seconds: number) => {

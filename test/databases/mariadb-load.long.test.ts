@@ -9,9 +9,9 @@ const random = seededRandom();
 
 const ROWS = 20;
 
-test.skipIf(server === undefined || mariadb === undefined)(
-  'no change is lost while 8 connections write to MariaDB, and none of them fails',
-  async () => {
+test.skipIf(server === undefined || mariadb === undefined).each(['binlog', 'triggers'])(
+  'with %s, no change is lost while 8 connections write to MariaDB, and none of them fails',
+  async (capture) => {
     const { drop, pool } = await openMariadb('mariadb_load');
     const pair = await openPair('mariadb_load');
     const create = 'create table counts (id int primary key, n int)';
@@ -20,6 +20,7 @@ test.skipIf(server === undefined || mariadb === undefined)(
     await pool.query('insert into counts values ?', [first]);
     const sync = await syncTables({
       from: fromMysql2(pool),
+      capture,
       to: fromPg(pair.to),
       tables: ['counts'],
       pollMs: 1,

@@ -17,8 +17,10 @@ test.skipIf(!has('mysql', 'postgres'))('MyISAM, NUL and zero dates are named', a
   await to.run('create table codes (id int primary key, t text, d date not null)');
   const refusal =
     'accept that with the option copyEveryMs, or run this: alter table `codes` engine';
-  await expect(streams.start(from, to, ['codes'])).rejects.toThrow(refusal);
-  const options = { logger: undefined, copyEveryMs: 86_400_000 };
+  await expect(streams.start(from, to, ['codes'], { capture: 'triggers' })).rejects.toThrow(
+    refusal,
+  );
+  const options = { capture: 'triggers', logger: undefined, copyEveryMs: 86_400_000 };
   const sync = await streams.start(from, to, ['codes'], options);
   const reason = expect.stringContaining('table codes uses MyISAM');
   expect(sync.status().blindSpots).toEqual([{ table: 'codes', reason }]);

@@ -84,7 +84,11 @@ describe.skipIf(server === undefined)('a table is copied again', () => {
     const { drop, pool } = await openMariadb('migrations');
     await pair.to.query('create table restored (id int primary key)');
     await pool.query('create table restored (id int primary key)');
-    const { sync } = await follow('restored', { from: fromMysql2(pool), onLost: 'resync' });
+    const { sync } = await follow('restored', {
+      from: fromMysql2(pool),
+      capture: 'triggers',
+      onLost: 'resync',
+    });
     for (const id of [1, 2, 3]) {
       await pool.query('insert into restored values (?)', [id]);
       await sync.caughtUp();

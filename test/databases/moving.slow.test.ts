@@ -233,7 +233,7 @@ describe.skipIf(!has('postgres'))('a cutover from PostgreSQL', () => {
   });
 });
 
-describe.skipIf(!has('mysql', 'postgres'))('a cutover from MariaDB', () => {
+describe.skipIf(!has('mysql', 'postgres'))('a cutover from MariaDB with triggers', () => {
   async function start(options: mysql.PoolOptions, statements = PLAIN) {
     const [from, to] = [await open('mysql', statements), await open('postgres')];
     const pool = mysql.createPool({
@@ -245,6 +245,7 @@ describe.skipIf(!has('mysql', 'postgres'))('a cutover from MariaDB', () => {
     onTestFinished(() => pool.end());
     const sync = await streams.start({ database: fromMysql2(pool) }, to, ['t'], {
       ...created,
+      capture: 'triggers',
       clock: hasty,
     });
     return { from, pool, sync, to };
@@ -325,7 +326,7 @@ test.skipIf(!has('sqlite'))('a cutover from SQLite needs a connection that may w
 });
 
 describe.each(KINDS.filter((kind) => has('postgres', kind)))('the triggers in %s', (kind) => {
-  const named = { ...created, name: 'shop' };
+  const named = { ...created, name: 'shop', capture: 'triggers' };
 
   test('are removed by a second uninstall if the source has failed the first one', async () => {
     const [from, to] = [await open(kind, PLAIN), await open('postgres')];

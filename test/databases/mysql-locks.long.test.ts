@@ -12,10 +12,12 @@ describe.skipIf(lacks('mariadb'))('a transaction that has read a table', () => {
   test.each(['created', 'dropped'])('can write it while its triggers are %s', async (moment) => {
     const { both, from, sync: start, table, to } = open('mariadb', 'mariadb');
     await both(`create table ${table} (id int primary key)`);
-    const earlier = moment === 'dropped' ? await start([table]) : undefined;
+    const earlier =
+      moment === 'dropped' ? await start([table], { capture: 'triggers' }) : undefined;
     const application = await from.pool.getConnection();
     await application.query(`begin; select * from ${table}`);
-    const installing = earlier === undefined ? start([table]) : earlier.uninstall();
+    const installing =
+      earlier === undefined ? start([table], { capture: 'triggers' }) : earlier.uninstall();
     const patiently = { timeout: 30_000, interval: 5 };
     await expect.poll(() => from.rows(HAS_MET_TRANSACTION), patiently).not.toEqual([]);
     const error = await application.query(`insert into ${table} values (1)`).then(

@@ -30,7 +30,13 @@ async function start(kind: MysqlKind, flags: readonly string[]) {
     address,
     shop,
     copy,
-    options: { from: fromMysql2(shop), to: fromMysql2(copy), tables: ['t'], createTables: true },
+    options: {
+      capture: 'triggers',
+      from: fromMysql2(shop),
+      to: fromMysql2(copy),
+      tables: ['t'],
+      createTables: true,
+    },
   };
 }
 

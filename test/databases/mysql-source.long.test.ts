@@ -1,4 +1,4 @@
-// MariaDB or MySQL as the source: keys, values, cascades, and migrations.
+// MariaDB or MySQL as the source, with triggers: keys, values, cascades, and migrations.
 import { fromMysql2, type SyncTablesOptions, type TableSync } from 'coxswain/databases';
 import mysql from 'mysql2/promise';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
@@ -18,7 +18,12 @@ const select = async (sql: string) => {
   return (rows as unknown as unknown[][]).map((row) => row.join()).sort();
 };
 const start = async (tables: SyncTablesOptions['tables'], more: Partial<FollowOptions> = {}) => {
-  const followed = await follow({ from: fromMysql2(database.pool), tables, ...more });
+  const followed = await follow({
+    from: fromMysql2(database.pool),
+    capture: 'triggers',
+    tables,
+    ...more,
+  });
   syncs.push(followed.sync);
   return followed;
 };

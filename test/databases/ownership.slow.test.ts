@@ -152,13 +152,14 @@ describe.each(KINDS.filter((kind) => has(kind)))('in %s', (kind) => {
 
 test.skipIf(!has('mysql'))('MariaDB is noticed to have lost only its last batch', async () => {
   const [from, to] = [await open('mysql', table('t', 1)), await open('mysql', table('t'))];
-  const sync = await streams.start(from, to, ['t']);
+  const start = () => streams.start(from, to, ['t'], { capture: 'triggers' });
+  const sync = await start();
   await from.run('insert into t values (2)');
   await sync.caughtUp();
   await sync.close();
   await from.run('delete from t where id = 2; delete from coxswain_change');
   await from.run('update coxswain_reader set done = 0');
-  await expect(streams.start(from, to, ['t'])).rejects.toMatchObject(STOPPED);
+  await expect(start()).rejects.toMatchObject(STOPPED);
   expect(await ids(to)).toEqual(['1', '2']);
 });
 

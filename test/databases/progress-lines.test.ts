@@ -23,7 +23,12 @@ for (const source of ['postgres', 'mariadb', 'sqlite']) {
     const lines: string[] = [];
     const info = ({ notice }, line: string) => notice && lines.push(line);
     const logger = { debug() {}, info, warn() {}, error() {} };
-    const options = { createTables: true, logger, clock: { ...systemClock, now } };
+    const options = {
+      capture: 'triggers',
+      createTables: true,
+      logger,
+      clock: { ...systemClock, now },
+    };
     await (await start(tables, options)).verify();
     const line = (work: string, unit: string) =>
       expect.stringMatching(`${work}.*: [1-9]\\d* of about \\d+ ${unit}, about \\d+ \\w+ left$`);

@@ -93,6 +93,9 @@ const DIALECTS = [
 
 const { signal } = new AbortController();
 
+/** The binary log has its tests in `binlog.slow.test.ts`. */
+const capture = 'triggers';
+
 for (const { isPresent, name, open } of DIALECTS) {
   describe.skipIf(!isPresent)(`a source in ${name}`, () => {
     let database: Database;
@@ -106,12 +109,12 @@ for (const { isPresent, name, open } of DIALECTS) {
     afterAll(() => database.close());
     const run = (statements: string) => database.run(statements);
     const start = async (tables: FollowOptions['tables'], more: Partial<FollowOptions> = {}) => {
-      const followed = await follow({ from: database.from, tables, ...more });
+      const followed = await follow({ from: database.from, capture, tables, ...more });
       syncs.push(followed.sync);
       return followed;
     };
     const sourceOf = (tables: readonly string[]) => {
-      const options = { from: database.from, to: createMemoryTarget().sink, tables };
+      const options = { from: database.from, to: createMemoryTarget().sink, capture, tables };
       const parts = { clock: systemClock, install: true, logger: silentLogger };
       return createSource(options, readTableOptions(tables), parts);
     };

@@ -47,25 +47,28 @@ test.skipIf(server === undefined)('a stream from PostgreSQL continues after 5c68
   await close();
 });
 
-test.skipIf(mariadb === undefined)('a stream from MariaDB continues after 5c687ee', async () => {
-  const { drop, pool } = await openMariadb('released');
-  const select = async (sql: string) => Object((await pool.query({ sql, rowsAsArray: true }))[0]);
-  const { columns, reader, statements } = stored.mysql;
-  await pool.query("set time_zone = '+00:00'");
-  for (const statement of [stored.table, ...statements]) await pool.query(statement);
-  await pool.query(`insert into coxswain_reader (id, stream) values ('${reader}', 'old')`);
-  const triggers = await select(`select trigger_name, cast(created as char)
+test.skipIf(mariadb === undefined).each(['binlog', 'triggers'])(
+  'a stream from MariaDB continues after 5c687ee, with %s',
+  async (capture) => {
+    const { drop, pool } = await openMariadb('released');
+    const select = async (sql: string) => Object((await pool.query({ sql, rowsAsArray: true }))[0]);
+    const { columns, reader, statements } = stored.mysql;
+    await pool.query("set time_zone = '+00:00'");
+    for (const statement of [stored.table, ...statements]) await pool.query(statement);
+    await pool.query(`insert into coxswain_reader (id, stream) values ('${reader}', 'old')`);
+    const triggers = await select(`select trigger_name, cast(created as char)
     from information_schema.triggers where trigger_schema = database() order by trigger_name`);
-  const kind = /MariaDB/.test(await select('select version()')) ? 'mariadb' : 'mysql';
-  const layouts = { orders: `${hash(JSON.stringify(triggers))}/${columns[kind]}` };
-  const target = await targetAt(JSON.stringify({ mysqlReader: reader, done: 0, layouts }));
-  await pool.query('insert into orders (id) values (1)');
-  await (await follow({ from: fromMysql2(pool), tables, target })).sync.close();
-  expect([target.rows('orders'), target.copied()]).toEqual([['1,,'], []]);
-  await pool.query('alter table orders rename column id to other');
-  await pool.query('insert into orders (other) values (9)');
-  await drop();
-});
+    const kind = /MariaDB/.test(await select('select version()')) ? 'mariadb' : 'mysql';
+    const layouts = { orders: `${hash(JSON.stringify(triggers))}/${columns[kind]}` };
+    const target = await targetAt(JSON.stringify({ mysqlReader: reader, done: 0, layouts }));
+    await pool.query('insert into orders (id) values (1)');
+    await (await follow({ from: fromMysql2(pool), capture, tables, target })).sync.close();
+    expect([target.rows('orders'), target.copied()]).toEqual([['1,,'], []]);
+    await pool.query('alter table orders rename column id to other');
+    await pool.query('insert into orders (other) values (9)');
+    await drop();
+  },
+);
 
 test.skipIf(!hasSqlite).each(sqliteDrivers)(
   'a stream from SQLite continues after 5c687ee, with $name',

@@ -43,7 +43,7 @@ export class IdleReaders {
       const other = `another reader, ${streamOf(reader)} with the id ${id},`;
       const fact = `${other} is not running, so its change records pile up`;
       const remedy = `if it was replaced or given up, call its uninstall(), or ${removalOf(id)}`;
-      this.#logger.warn({ stream, idleMs }, `${this.#label}: ${fact} for up to a week; ${remedy}`);
+      this.#logger.warn({ stream, idleMs }, `${this.#label}: ${fact}; ${remedy}`);
     }
     this.#reported = new Set(idle.map(({ id }) => id));
   }

@@ -48,11 +48,13 @@ export const KINDS: readonly Kind[] = ['postgres', 'mysql', 'sqlite'];
 const lines = (rows: readonly (readonly unknown[])[]) =>
   rows.map((row) => row.map(String).join('|')).sort();
 
-/** `name` is unique among the test files. */
-export function openPlace(kind: Kind, name: string): Promise<Place> {
+/** `name` is unique among the test files. Cascades in the binary log need three `connections`. */
+export function openPlace(kind: Kind, name: string, connections = 1): Promise<Place> {
   const unique = `${name}_${process.pid}`;
   if (kind === 'sqlite') return openSqlite();
-  return kind === 'postgres' ? openPostgres(`${server?.prefix}_${unique}`) : openMysql(unique);
+  return kind === 'postgres'
+    ? openPostgres(`${server?.prefix}_${unique}`)
+    : openMysql(unique, connections);
 }
 
 async function openPostgres(database: string): Promise<Place> {
@@ -85,12 +87,12 @@ async function openPostgres(database: string): Promise<Place> {
   };
 }
 
-async function openMysql(name: string): Promise<Place> {
+async function openMysql(name: string, connectionLimit: number): Promise<Place> {
   const { drop, pool: first } = await openMariadb(name);
   const [[row]] = await first.query<mysql.RowDataPacket[]>('select database() as name');
   const database = String(row?.['name']);
   const options = { ...mariadb, database, dateStrings: true, supportBigNumbers: true };
-  const pool = mysql.createPool({ ...options, multipleStatements: true, connectionLimit: 1 });
+  const pool = mysql.createPool({ ...options, multipleStatements: true, connectionLimit });
   const roles = new Map<string, mysql.Pool>();
   return {
     kind: 'mysql',

@@ -2,7 +2,7 @@
 import type * as Databases from 'coxswain/databases';
 import type { Side } from './create-schema.ts';
 import type { Line } from './line.ts';
-import type { Kind } from './plan.ts';
+import type { Kind, ServerAction } from './plan.ts';
 import type { Value } from './sql.ts';
 
 /** The public API of the build that is searched. */
@@ -34,6 +34,8 @@ export interface Access {
   /** The role has the rights that the guide lists, and no others. */
   readonly isPlain: boolean;
   readonly hasOldCharset: boolean;
+  /** The plain role has the rights for the binary log instead, and may not write. */
+  readonly readsLog?: boolean;
 }
 
 export interface Database {
@@ -50,6 +52,8 @@ export interface Database {
   reset(): Promise<void>;
   /** Takes a logical dump. The result puts the database back to it, once. */
   dump(): Promise<() => Promise<void>>;
+  /** Undefined unless the database has servers of its own. */
+  readonly disturb?: ((action: ServerAction) => Promise<void>) | undefined;
   /** Gives the plain role its rights on the tables that exist now. */
   grant(side: Side): Promise<void>;
   forLibrary(library: Library, access: Access): Databases.SqlDatabase | Databases.SqliteDatabase;

@@ -2,13 +2,21 @@
 import { Dice } from './dice.ts';
 import { drawTables } from './draw-tables.ts';
 import { drawTwoWayPlan } from './draw-two-way.ts';
-import { dialectOf, KINDS, type Plan, type Setting, type Step, type Table } from './plan.ts';
+import {
+  dialectOf,
+  KINDS,
+  type Plan,
+  SERVER_ACTIONS,
+  type Setting,
+  type Step,
+  type Table,
+} from './plan.ts';
 
 const HARDSHIPS = ['silence source', 'silence target', 'write steadily'] as const;
 
 const RESTORES = ['restore source', 'restore target'] as const;
 
-type AddedAction = (typeof HARDSHIPS | typeof RESTORES)[number];
+type AddedAction = (typeof HARDSHIPS | typeof RESTORES | typeof SERVER_ACTIONS)[number];
 
 const WEIGHTS: Readonly<Record<Exclude<Step['action'], AddedAction>, number>> = {
   insert: 20,
@@ -43,10 +51,17 @@ const WEIGHTS: Readonly<Record<Exclude<Step['action'], AddedAction>, number>> = 
   uninstall: 1,
 };
 
-export const ACTIONS: readonly string[] = [...Object.keys(WEIGHTS), ...HARDSHIPS, ...RESTORES];
+export const ACTIONS: readonly string[] = [
+  ...Object.keys(WEIGHTS),
+  ...HARDSHIPS,
+  ...RESTORES,
+  ...SERVER_ACTIONS,
+];
+
+export type MysqlCapture = 'binlog' | 'triggers';
 
 /** Any 16 seeds in a row have all pairs of databases. One of 32 has two-way tables. */
-export function drawPlan(seed: number): Plan {
+export function drawPlan(seed: number, mysqlCapture?: MysqlCapture): Plan {
   if (seed % 32 === 16) return drawTwoWayPlan(seed);
   const dice = new Dice(seed);
   const from = KINDS[Math.floor(seed / 4) % 4] ?? 'postgres';
@@ -66,7 +81,26 @@ export function drawPlan(seed: number): Plan {
   const tables = drawTables(dice, outline);
   const pollMs = dice.pick([10, 100, 1000]);
   const plan = { ...outline, pollMs, tables, steps: drawSteps(dice, tables) };
-  return addMove(dice, addHardships(dice, plan));
+  return addCapture(dice, addMove(dice, addHardships(dice, plan)), mysqlCapture);
+}
+
+/** Gives a source in MariaDB or MySQL triggers, or else perhaps trouble with its server. */
+function addCapture(dice: Dice, plan: Plan, wanted: MysqlCapture | undefined): Plan {
+  if (dialectOf(plan.from) !== 'mysql') return plan;
+  const drawn = dice.weighted({ binlog: 3, triggers: 2 });
+  if ((wanted ?? drawn) === 'triggers')
+    return { ...plan, settings: [...plan.settings, 'triggers'] };
+  const steps = [...plan.steps];
+  for (const action of SERVER_ACTIONS.filter(() => dice.chance(0.2))) {
+    const table = dice.pick(plan.tables).id;
+    insertStep(dice, steps, {
+      action,
+      table,
+      count: 1 + dice.below(12),
+      salt: dice.below(2 ** 30),
+    });
+  }
+  return { ...plan, steps };
 }
 
 /** A table that only some steps name. With timestamps, it gets a column for them. */

@@ -40,6 +40,11 @@ export class Line {
     this.#isSilenceNext = true;
   }
 
+  /** Ends all connections now. */
+  cut(): void {
+    this.#reset(this.#sockets);
+  }
+
   /** Cancels a fault that has not happened, and ends the silent connections. */
   spare(): void {
     this.#answersLeft = Number.POSITIVE_INFINITY;

@@ -26,6 +26,7 @@ const usage = `npm run sim -- tables OPTIONS
   --export FILE          with --minimize: writes the small plan to a file
   --plan FILE [--trace]  replays such a plan
   --without A,B          leaves out features, such as 'cascades,rename key,enum'
+  --capture binlog|triggers  for all sources in MariaDB and MySQL. Default: the seed chooses
   --two-way              gives every seed two-way tables in PostgreSQL, instead of one in 32
   --build DIR            uses the build in that folder, such as dist, instead of the sources
   --servers own|running  own: starts servers from the installed programs (MYSQLD names MySQL's)
@@ -48,6 +49,7 @@ const options = {
   plan: text,
   without: text,
   'two-way': flag,
+  capture: text,
   build: text,
   servers: text,
 } as const;
@@ -98,7 +100,7 @@ function prepareSearch(values: Values): (workshop: Workshop) => Promise<number> 
     jobs: positive('jobs') ?? 3,
     budgetMs: (positive('budget') ?? Number.POSITIVE_INFINITY) * 1000,
     draw: drawer(values),
-    replayOptions: (['build', 'without'] as const)
+    replayOptions: (['build', 'capture', 'without'] as const)
       .map((name) => (name in values ? ` --${name} '${values[name]}'` : ''))
       .concat(values['two-way'] ? ' --two-way' : '')
       .join(''),
@@ -106,13 +108,16 @@ function prepareSearch(values: Values): (workshop: Workshop) => Promise<number> 
   return async (workshop) => ((await search(workshop, limits)) === 0 ? 0 : 1);
 }
 
-function drawer({ 'two-way': isTwoWay, without }: Values): (seed: number) => Plan {
+function drawer({ capture, 'two-way': isTwoWay, without }: Values): (seed: number) => Plan {
+  if (capture !== undefined && capture !== 'binlog' && capture !== 'triggers') {
+    throw new UsageError(`--capture is ${capture}; accepted: binlog, triggers`);
+  }
   const features = without?.split(',') ?? [];
   const unknown = features.find((feature) => !FEATURES.includes(feature));
   if (unknown !== undefined) {
     throw new UsageError(`--without has ${unknown}; accepted: ${FEATURES.join(', ')}`);
   }
-  return (seed) => leaveOut(isTwoWay ? drawTwoWayPlan(seed) : drawPlan(seed), features);
+  return (seed) => leaveOut(isTwoWay ? drawTwoWayPlan(seed) : drawPlan(seed, capture), features);
 }
 
 function readKinds(list: string | undefined): readonly Kind[] {

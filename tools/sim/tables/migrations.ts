@@ -28,9 +28,10 @@ export class Migrations {
     this.#check = check;
   }
 
-  async apply(action: MigrationAction, step: Step): Promise<void> {
+  /** Returns whether the migration has taken place. */
+  async apply(action: MigrationAction, step: Step): Promise<boolean> {
     const table = this.#world.table(step.table);
-    if (table === undefined || table.traits.includes('audit table')) return;
+    if (table === undefined || table.traits.includes('audit table')) return false;
     const dice = new Dice(step.salt);
     const free = freeColumns(table).filter(
       (each) =>
@@ -50,7 +51,9 @@ export class Migrations {
       'recreate table': () => this.#recreate(table),
       'move partition': () => this.#movePartition(table, dice),
     };
-    if (await all[action]()) this.#world.count(`migration: ${action}`);
+    const isDone = await all[action]();
+    this.#world.count(`migration: ${action}`, Number(isDone));
+    return isDone;
   }
 
   async #alter(side: Side, table: Table, change: string): Promise<void> {

@@ -4,6 +4,7 @@ import mysql from 'mysql2/promise';
 import { type Address, type Database, fieldOf, type Session } from './database.ts';
 import { dumpMysql } from './dumps.ts';
 import { Line } from './line.ts';
+import type { MysqlPair } from './mysql-pair.ts';
 import type { Value } from './sql.ts';
 
 const INSTALLED = `
@@ -21,23 +22,29 @@ export async function openMysql(
   kind: 'mariadb' | 'mysql',
   address: Address,
   name: string,
+  pair?: MysqlPair,
 ): Promise<Database> {
-  const connections: mysql.Connection[] = [];
-  const connect = async (zone: string): Promise<Session> => {
-    const connection = await mysql.createConnection({
-      ...address,
-      multipleStatements: true,
-      trace: false,
-    });
-    connections.push(connection);
+  const sessions: { readonly zone: string; connection: mysql.Connection }[] = [];
+  const open = async (zone: string) => {
+    const options = { ...address, multipleStatements: true, trace: false };
+    const connection = await mysql.createConnection(options);
     await connection.query(`create database if not exists ${name}; use ${name};
       set time_zone = '${zone}', lock_wait_timeout = 20,
         sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO'`);
-    return sessionOf(connection);
+    return connection;
   };
+  const connect = async (zone: string): Promise<Session> => {
+    const session = { zone, connection: await open(zone) };
+    sessions.push(session);
+    return sessionOf(session);
+  };
+  const endSessions = () => Promise.all(sessions.map(({ connection }) => connection.end()));
   const admin = await connect('+00:00');
   const plain = `'${name}'@'${address.host}'`;
   await admin.run(`create user ${plain}; grant ${RIGHTS} on ${name}.* to ${plain}`);
+  const reader = `'${name}_log'@'${address.host}'`;
+  await admin.run(`create user ${reader}; grant select, references on ${name}.* to ${reader};
+    grant replication slave, replication client, process on *.* to ${reader}`);
   if (kind === 'mysql')
     await admin.run(`grant select on performance_schema.metadata_locks to ${plain}`);
   // With a binary log, only a privileged role may create triggers, unless the server trusts all.
@@ -64,9 +71,18 @@ export async function openMysql(
         `drop database ${name}; create database ${name} character set utf8mb4; use ${name}`,
       ),
     dump: () => dumpMysql(admin),
+    disturb:
+      pair &&
+      (async (action) => {
+        await endSessions();
+        await pair.disturb(action);
+        if (action !== 'purge log') line.cut();
+        for (const session of sessions) session.connection = await open(session.zone);
+      }),
     grant: async () => undefined,
-    forLibrary: (library, { hasOldCharset, isPlain }) => {
-      const user = isPlain && logged?.[0] === '0' ? name : address.user;
+    forLibrary: (library, { hasOldCharset, isPlain, readsLog }) => {
+      const writer = logged?.[0] === '0' ? name : address.user;
+      const user = isPlain ? (readsLog ? `${name}_log` : writer) : address.user;
       const pool = openPool(user, hasOldCharset ? 'utf8' : 'utf8mb4');
       return library.fromMysql2(pool);
     },
@@ -74,18 +90,18 @@ export async function openMysql(
     findInstalled: async () => (await admin.select(INSTALLED)).flat().map(String),
     close: async () => {
       await Promise.allSettled([...pools.values()].map((pool) => pool.end()));
-      await admin.run(`drop database ${name}; drop user ${plain}`);
-      await Promise.all(connections.map((connection) => connection.end()));
+      await admin.run(`drop database ${name}; drop user ${plain}, ${reader}`);
+      await endSessions();
     },
   };
 }
 
-function sessionOf(connection: mysql.Connection): Session {
+function sessionOf(session: { readonly connection: mysql.Connection }): Session {
   return {
-    run: async (sql) => void (await connection.query(sql)),
+    run: async (sql) => void (await session.connection.query(sql)),
     select: async (sql) => {
       const query = { sql, rowsAsArray: true, typeCast: false };
-      const [rows, fields] = await connection.query<mysql.RowDataPacket[][]>(query);
+      const [rows, fields] = await session.connection.query<mysql.RowDataPacket[][]>(query);
       return rows.map((row) => fields.map((field, at) => textOf(field, row[at])));
     },
   };

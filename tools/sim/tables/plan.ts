@@ -98,8 +98,12 @@ export type StreamAction =
   | 'restore target'
   | 'uninstall';
 
+/** Only for a source whose binary log is read. */
+export const SERVER_ACTIONS = ['restart server', 'purge log', 'fail over'] as const;
+export type ServerAction = (typeof SERVER_ACTIONS)[number];
+
 export interface Step {
-  readonly action: WriteAction | MigrationAction | StreamAction;
+  readonly action: WriteAction | MigrationAction | StreamAction | ServerAction;
   readonly table: number;
   /** How many rows it concerns; for a cut or a silence, how many answers arrive before it. */
   readonly count: number;
@@ -108,6 +112,7 @@ export interface Step {
 }
 
 /**
+ * - `triggers`: a source in MariaDB or MySQL has triggers, and its binary log is not read.
  * - `extremes`: the source has values that some targets cannot hold.
  * - `old charset`: the pools for MariaDB and MySQL use three bytes for a character.
  * - `resolved collisions`: in two-way tables, one of two rows with the same key wins.
@@ -118,6 +123,7 @@ export const SETTINGS = [
   'named stream',
   'timestamps',
   'notify',
+  'triggers',
   'extremes',
   'old charset',
   'resolved collisions',

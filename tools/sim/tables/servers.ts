@@ -5,9 +5,14 @@ import pg from 'pg';
 import { startNewPostgres } from '../../../examples/15-databases/local/postgres-process.ts';
 import { findPrograms } from '../../../examples/15-databases/local/postgres-programs.ts';
 import { findSqliteDrivers } from '../../../examples/15-databases/local/sqlite-drivers.ts';
-import { findMysqlProgram, startMysql } from '../../../test/support/databases/mysql-process.ts';
+import {
+  findMysqlProgram,
+  type MysqlKind,
+  startMysql,
+} from '../../../test/support/databases/mysql-process.ts';
 import { type Address, type Database, messageOf } from './database.ts';
 import { openMysql } from './mysql-database.ts';
+import { startMysqlPair } from './mysql-pair.ts';
 import type { Kind } from './plan.ts';
 import { openPostgres } from './postgres-database.ts';
 import { openSqlite } from './sqlite-database.ts';
@@ -52,6 +57,15 @@ export async function findServer(
   return `${reasons.join('; ')}. To install it: ${HELP[kind]}`;
 }
 
+/** A database on two servers of its own, which end with it. */
+export async function openWithPair(kind: MysqlKind, name: string): Promise<Database> {
+  const program = findMysqlProgram(kind);
+  if (program === undefined) throw new Error(`${kind} is not installed: ${HELP[kind]}`);
+  const pair = await startMysqlPair(kind, program);
+  const database = await openMysql(kind, pair.address, name, pair);
+  return { ...database, close: () => database.close().finally(() => pair.stop()) };
+}
+
 interface Found {
   readonly address: Address;
   stop(): Promise<void>;
@@ -80,11 +94,15 @@ async function findRunning(kind: ServerKind): Promise<Found> {
   const ports = new Set([Number(MYSQL_PORT ?? 3306), 3306]);
   for (const port of ports) {
     const pool = mysql.createPool({ host, port, user });
-    const answer = await pool.query('select version()').catch(() => undefined);
+    const answer = await pool
+      .query("select version() from dual where @@log_bin and @@binlog_format = 'ROW'")
+      .catch(() => undefined);
     await pool.end();
-    const isMariadb = JSON.stringify(answer?.[0] ?? '').includes('MariaDB');
-    if (answer && isMariadb === (kind === 'mariadb'))
+    const version = JSON.stringify(answer?.[0] ?? []);
+    if (version !== '[]' && version.includes('MariaDB') === (kind === 'mariadb'))
       return { address: { host, port, user }, stop };
   }
-  throw new Error(`none answers at ${host}:${[...ports].join(' or ')} (MYSQL_PORT)`);
+  throw new Error(
+    `none with a binary log answers at ${host}:${[...ports].join(' or ')} (MYSQL_PORT)`,
+  );
 }

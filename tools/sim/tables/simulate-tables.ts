@@ -19,7 +19,7 @@ import { Dice } from './dice.ts';
 import { Inspection } from './inspection.ts';
 import { Judge } from './judge.ts';
 import { Migrations } from './migrations.ts';
-import { type Plan, relatedTables, type Step, type Table } from './plan.ts';
+import { type Plan, relatedTables, type ServerAction, type Step, type Table } from './plan.ts';
 import { TwoWayRun } from './simulate-two-way.ts';
 import { quote } from './sql.ts';
 import { SteadyWriter } from './steady-writer.ts';
@@ -81,6 +81,8 @@ class Run {
   readonly #writer: SteadyWriter;
   /** Without a name, another list of tables is another stream, and the earlier one stays. */
   #hasOrphan = false;
+  /** The binary log has a `drop table`, at which an earlier stream stops if it comes back. */
+  #hasDropped = false;
 
   constructor(world: World, stream: Stream) {
     this.#world = world;
@@ -148,6 +150,12 @@ class Run {
       case 'restore source':
       case 'restore target':
         return this.#restore(action === 'restore source' ? 'source' : 'target', step);
+      case 'restart server':
+      case 'purge log':
+      case 'fail over':
+        return this.#disturb(action, step);
+      case 'recreate table':
+        return this.#recreate(step);
       case 'uninstall':
         return this.#uninstall();
       case 'insert':
@@ -293,6 +301,7 @@ class Run {
       for (const each of related) world.unlisted.add(each);
     else return;
     await this.#stream.stop();
+    if (this.#hasDropped && !world.has('named stream')) this.#stream.passOnce({ onLost: 'resync' });
     // A table that comes back has its old rows.
     if (!world.unlisted.has(id)) this.#stream.passOnce({ deletes: 'sweep' });
     await this.#stream.start();
@@ -337,6 +346,33 @@ class Run {
     world.count('broken tables');
   }
 
+  /** The stream must continue by itself, also with changes that it has not read before. */
+  async #disturb(action: ServerAction, step: Step): Promise<void> {
+    const world = this.#world;
+    await this.#stream.start();
+    if (!world.readsLog) return;
+    if (new Dice(step.salt).chance(0.5)) await this.#stream.stop();
+    for (const write of ['insert', 'delete'] as const) await this.#application.write(write, step);
+    world.trace(action);
+    await world.source.disturb?.(action);
+    await this.#application.write('update', step);
+    await this.#check();
+    world.count(`server: ${action}`);
+  }
+
+  /** In the binary log, a table that was dropped and created again is another source. */
+  async #recreate(step: Step): Promise<void> {
+    const world = this.#world;
+    if (world.readsLog) await this.#stream.start();
+    const isListed = world.listed.some(({ id }) => id === step.table);
+    if (!(await this.#migrations.apply('recreate table', step)) || !world.readsLog) return;
+    this.#hasDropped = true;
+    if (!isListed) return;
+    await this.#stream.stop();
+    await this.#expectStop(true);
+    await this.#stream.start();
+  }
+
   /** One side goes back to a dump, and loses rows that the stream has passed on or written. */
   async #restore(side: Side, step: Step): Promise<void> {
     const [world, stream] = [this.#world, this.#stream];
@@ -363,6 +399,7 @@ class Run {
     };
     const before = await readAll('source');
     await restore();
+    this.#hasDropped ||= side === 'source' && world.readsLog;
     sync.resume();
     if (side === 'source') await this.#expectStop(before !== (await readAll('source')));
     await this.#check();
@@ -376,7 +413,7 @@ class Run {
     // The triggers see no `truncate` in MariaDB and MySQL, so the source has no record of it.
     // Timestamps keep no record at all, as the limits say.
     const isUnrecorded = world.needsSweep || world.has('timestamps');
-    if (code === undefined && (!hasLostRows || isUnrecorded)) return;
+    if (code === undefined && !world.readsLog && (!hasLostRows || isUnrecorded)) return;
     for (const each of [code, await stream.tryStart()]) {
       if (each !== 'ERR_COMPACTED') throw new Broken('rows destroyed', `older source: ${each}`);
     }

@@ -21,6 +21,9 @@ const TICK_MS = 10;
 /** Longer than any interval at which the library tries something again. */
 const RETRY_MS = 61_000;
 
+/** The types for which the guide says that the binary log is refused. */
+const UNREADABLE_KEY = /a key without the type (time\b|float|double|set|inet|enum\(.*[?\\])/;
+
 type Source = ReturnType<Database['forLibrary']>;
 
 /** Lets the application write before each call. SQLite does both at once. */
@@ -90,6 +93,7 @@ export class Stream {
       world[side].forLibrary(this.#library, {
         isPlain: world.has(`plain ${side} role`),
         hasOldCharset,
+        readsLog: side === 'source' && world.readsLog,
       });
     const chosen = {
       tables: world.listed.map((table) => optionsOf(world.plan.from, table)),
@@ -97,6 +101,7 @@ export class Stream {
       ...(world.has('notify') && { notify: true }),
       ...(world.has('timestamps') && { capture: 'timestamps' as const }),
       ...(this.#hasConverters && { convert: convertersOf(world) }),
+      ...(world.hasMysqlTriggers && { capture: 'triggers' as const }),
       ...(this.#isSwept && { sweepMs: HOUR_MS }),
       ...(world.plan.target === 'createTables' && { createTables: true }),
       ...this.#once,
@@ -157,6 +162,11 @@ export class Stream {
         if (error instanceof Broken) throw error;
         const message = messageOf(error);
         world.trace(`  ${fieldOf(error, 'code')}: ${message}`);
+        if (world.readsLog && UNREADABLE_KEY.test(message)) {
+          world.readsLog = false;
+          world.count('keys that need triggers');
+          continue;
+        }
         if (world.hasBlindSpot && !this.#isSwept && message.includes('the option sweepMs')) {
           this.#isSwept = true;
           world.count('blind spots accepted');

@@ -2,8 +2,8 @@
 // databases of their own; a later run uses them again.
 import { randomBytes } from 'node:crypto';
 import type { Database, Library } from './database.ts';
-import type { Kind, Plan } from './plan.ts';
-import { findServer, type Server, type ServerChoice } from './servers.ts';
+import { type Kind, type Plan, SERVER_ACTIONS } from './plan.ts';
+import { findServer, openWithPair, type Server, type ServerChoice } from './servers.ts';
 import { type Report, simulateTables } from './simulate-tables.ts';
 
 export class Workshop {
@@ -36,7 +36,8 @@ export class Workshop {
   }
 
   async run(plan: Plan, trace?: (line: string) => void): Promise<Report> {
-    const [source, target] = [await this.#take(plan.from), await this.#take(plan.to)];
+    const isDisturbed = plan.steps.some((step) => SERVER_ACTIONS.some((it) => it === step.action));
+    const [source, target] = [await this.#take(plan.from, isDisturbed), await this.#take(plan.to)];
     const report = await simulateTables(plan, { library: this.#library, source, target }, trace);
     // After such a failure, a session may be broken or in a transaction.
     const isSound = !/^(search|application) fails$|hangs/.test(report.failure?.fault ?? '');
@@ -44,12 +45,16 @@ export class Workshop {
     return report;
   }
 
-  async #take(kind: Kind): Promise<Database> {
-    const idle = [...this.#idle].find((database) => database.kind === kind);
+  async #take(kind: Kind, isDisturbed = false): Promise<Database> {
+    const idle = [...this.#idle].find(
+      (database) => database.kind === kind && (database.disturb !== undefined) === isDisturbed,
+    );
     if (idle !== undefined && this.#idle.delete(idle)) return idle;
     const server = this.#servers.get(kind);
     if (server === undefined) throw new Error(`${kind} is missing: ${this.missing.get(kind)}`);
-    const database = await server.open(`coxswain_sim_${randomBytes(4).toString('hex')}`);
+    const name = `coxswain_sim_${randomBytes(4).toString('hex')}`;
+    const hasPair = isDisturbed && (kind === 'mariadb' || kind === 'mysql');
+    const database = await (hasPair ? openWithPair(kind, name) : server.open(name));
     this.#all.push(database);
     return database;
   }

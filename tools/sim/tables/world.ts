@@ -1,7 +1,7 @@
 // What the parts of a run share: both databases, the schema as it is now, and the trace.
 import type { Side } from './create-schema.ts';
 import type { Database, Session } from './database.ts';
-import type { Plan, Setting, Table } from './plan.ts';
+import { dialectOf, type Plan, type Setting, type Table } from './plan.ts';
 
 /** The kinds of failure. A run is only shrunk to one that fails in the same way. */
 export type Fault =
@@ -41,6 +41,8 @@ export class World {
   hasTarget: boolean;
   /** Rows were deleted without a trigger, which is a blind spot of some sources. */
   needsSweep = false;
+  /** Whether the source's binary log is read. That ends if the log is refused for a key's type. */
+  readsLog: boolean;
   /** Runs whenever the library turns to the source, and delays that call. */
   beforeSourceCall: (() => Promise<unknown>) | undefined;
 
@@ -50,6 +52,7 @@ export class World {
     this.target = target;
     this.trace = trace;
     this.tables = plan.tables;
+    this.readsLog = dialectOf(plan.from) === 'mysql' && !this.has('triggers');
     this.hasTarget = plan.target === 'same schema';
   }
 
@@ -59,8 +62,11 @@ export class World {
 
   /** Whether deleted rows can go unnoticed, which the option `sweepMs` has to accept. */
   get hasBlindSpot(): boolean {
-    const isMysql = this.plan.from === 'mariadb' || this.plan.from === 'mysql';
-    return this.has('timestamps') || (isMysql && this.has('plain source role'));
+    return this.has('timestamps') || (this.hasMysqlTriggers && this.has('plain source role'));
+  }
+
+  get hasMysqlTriggers(): boolean {
+    return dialectOf(this.plan.from) === 'mysql' && !this.readsLog;
   }
 
   has(setting: Setting): boolean {

@@ -115,7 +115,8 @@ export class BinlogSource extends MysqlTableReader implements ChangeSource {
     await this.#openLog(undefined, signal);
     const opened = await triggers.open(text, stream, signal, options);
     this.#triggers = triggers;
-    return opened;
+    const blind = this.tables.flatMap(({ blindSpot, shape }) => (blindSpot ? shape.name : []));
+    return { ...opened, incomplete: [...new Set([...opened.incomplete, ...blind])] };
   }
 
   /** Returns the tables to copy. */
@@ -223,6 +224,7 @@ export class BinlogSource extends MysqlTableReader implements ChangeSource {
     if (this.#triggers !== undefined) return this.#triggers.release(cursor, signal);
     await this.checkLayout(signal);
     await this.#removeTriggers(signal);
+    if (this.#cursor?.formerReader === undefined) await this.#former.reportIdle(signal);
     return this.#write(readLogCursor(cursor));
   }
 

@@ -1,15 +1,34 @@
-// Removes the triggers of a stream that has moved to the binary log.
+// Removes the triggers of a stream that has moved to the binary log, and warns of abandoned ones.
 import { reasonOf } from '../../../lib/error-helpers.ts';
+import { IdleReaders } from '../../shared/idle-readers.ts';
 import { removalOf } from '../../shared/reader-registry.ts';
-import { discardRecords, MysqlInstaller, type MysqlInstallerOptions } from '../mysql-installer.ts';
+import { withConnection } from '../../shared/transaction.ts';
+import {
+  discardRecords,
+  hasTable,
+  MysqlInstaller,
+  type MysqlInstallerOptions,
+  READERS,
+} from '../mysql-installer.ts';
+import { queryIfAllowed } from '../mysql-server.ts';
 import { writeSource } from '../write-source.ts';
 
 export class FormerTriggers {
   readonly #options: MysqlInstallerOptions;
+  readonly #idle: IdleReaders;
   #hasWarned = false;
 
   constructor(options: MysqlInstallerOptions) {
     this.#options = options;
+    this.#idle = new IdleReaders(options.database.label, options.clock, options.logger);
+  }
+
+  /** Such as those of a former list of tables. */
+  async reportIdle(signal: AbortSignal): Promise<void> {
+    const rows = await withConnection(this.#options.database, signal, async (connection) =>
+      (await hasTable(connection, 'coxswain_reader')) ? queryIfAllowed(connection, READERS) : [],
+    );
+    this.#idle.report(rows ?? []);
   }
 
   /** Returns whether they are gone. It never queues for a table, which could abort a writer. */

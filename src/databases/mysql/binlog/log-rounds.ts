@@ -166,9 +166,7 @@ export class LogRounds {
     transactions: readonly LoggedTransaction[],
   ): Promise<Pick<BinlogRound, 'batches' | 'gaps'>> {
     const { checked, database, graph, snapshot } = this.#parts;
-    const logged = transactions.flatMap(({ end, gaps }) =>
-      end > checked ? [...gaps.values()] : [],
-    );
+    const logged = transactions.flatMap(({ end, gaps }) => (end > checked ? gaps : []));
     const altered = logged.find(({ kind }) => kind !== 'written');
     if (altered) throw migratedSource(database, `table ${altered.table} may have been altered`);
     const gaps = spreadGaps(graph, logged);

@@ -10,7 +10,9 @@ interface Touched {
   readonly gaps: Map<string, LogGap>;
 }
 
-export interface LoggedTransaction extends Touched {
+export interface LoggedTransaction {
+  readonly rows: readonly TouchedRow[];
+  readonly gaps: readonly LogGap[];
   readonly end: BinlogPosition;
   /** By the server's clock, in whole seconds. */
   readonly loggedMs: number;
@@ -27,6 +29,8 @@ export class LogTransactions {
   /** The rows of an XA transaction are logged when it is prepared, long before they are visible. */
   readonly #prepared = new Map<string, Touched>();
   #committed: LoggedTransaction[] = [];
+  /** For each set of gaps that has come without rows: the index of its repetition, if any. */
+  readonly #repeated = new Map<string, number | undefined>();
   #open: Touched = { rows: [], gaps: new Map() };
   #isInTransaction = false;
   #xid = '';
@@ -45,10 +49,12 @@ export class LogTransactions {
 
   /** The transactions that have touched a table, and end at or before `until`. */
   upTo(until: BinlogPosition): readonly LoggedTransaction[] {
+    this.#repeated.clear();
     return this.#committed.filter(({ end }) => end <= until);
   }
 
   forget(until: BinlogPosition): void {
+    this.#repeated.clear();
     this.#committed = this.#committed.filter(({ end }) => end > until);
     this.#keys = this.#committed.reduce((sum, { rows }) => sum + rows.length, 0);
   }
@@ -67,7 +73,15 @@ export class LogTransactions {
     const { gaps, rows } = this.#open;
     if (rows.length + gaps.size === 0) return;
     const times = { loggedMs: event.timestamp, receivedMs: nowMs };
-    this.#committed.push({ ...this.#close(), ...times, end: this.reached });
+    this.#close();
+    let at = this.#committed.length;
+    if (rows.length === 0) {
+      // Of millions of equal gaps, the first and the last since the previous round are enough.
+      const id = [...gaps.keys()].join('\0');
+      at = this.#repeated.get(id) ?? at;
+      this.#repeated.set(id, this.#repeated.has(id) ? at : undefined);
+    }
+    this.#committed[at] = { rows, gaps: [...gaps.values()], ...times, end: this.reached };
   }
 
   loseAll(reason: string): void {

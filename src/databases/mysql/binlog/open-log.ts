@@ -116,7 +116,7 @@ function judgeTables(
   const isSameServer = known.checked.server === serverOf(settings);
   const checked = isSameServer ? positionOf(known.checked) : 0n;
   const gapsUpTo = (until: bigint) =>
-    transactions.upTo(until).flatMap(({ end, gaps }) => (end > checked ? [...gaps.values()] : []));
+    transactions.upTo(until).flatMap(({ end, gaps }) => (end > checked ? gaps : []));
   const all = gapsUpTo(transactions.reached);
   const wasDropped = (given: string, name: string) =>
     Object.hasOwn(known.layouts, given) &&
