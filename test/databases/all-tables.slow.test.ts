@@ -68,7 +68,9 @@ describe.each(KINDS)("tables: 'all' in %s", (kind) => {
     await from.run(`${keyed('later')} drop table orders`);
     const second = await streams.start(from, to, 'all', CREATING);
     expect(await to.rows('select * from later')).toEqual(['1']);
-    expect(second.status()).toMatchObject({ recordsSynced: 1, skipped: first.status().skipped });
+    // The new table's row is also in the binary log.
+    const recordsSynced = kind === 'mysql' ? 2 : 1;
+    expect(second.status()).toMatchObject({ recordsSynced, skipped: first.status().skipped });
   });
 });
 

@@ -17,7 +17,7 @@ let to: Place;
 
 function usePair(kind: Kind): void {
   beforeAll(async () => {
-    [from, to] = await Promise.all([openPlace(kind, 'same_a'), openPlace(kind, 'same_b')]);
+    [from, to] = await Promise.all([openPlace(kind, 'same_a', 3), openPlace(kind, 'same_b', 3)]);
   });
   afterEach(() => streams.end());
   afterAll(() => Promise.all([from.close(), to.close()]));

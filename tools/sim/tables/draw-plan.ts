@@ -100,7 +100,22 @@ function addCapture(dice: Dice, plan: Plan, wanted: MysqlCapture | undefined): P
       salt: dice.below(2 ** 30),
     });
   }
-  return { ...plan, steps };
+  // A few plans keep the keys for which the log is refused.
+  return {
+    ...plan,
+    steps,
+    tables: dice.chance(0.1) ? plan.tables : plan.tables.map(withLoggedKey),
+  };
+}
+
+function withLoggedKey(table: Table): Table {
+  const bound = [...table.key, ...table.references.flatMap(({ columns }) => columns)];
+  const columns = table.columns.map((each) =>
+    bound.includes(each.id) && /^(double|float|time|set)$/.test(each.type)
+      ? { ...each, type: 'int' }
+      : each,
+  );
+  return { ...table, columns };
 }
 
 /** A table that only some steps name. With timestamps, it gets a column for them. */
