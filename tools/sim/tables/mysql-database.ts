@@ -25,14 +25,7 @@ export async function openMysql(
   pair?: MysqlPair,
 ): Promise<Database> {
   const sessions: { readonly zone: string; connection: mysql.Connection }[] = [];
-  const open = async (zone: string) => {
-    const options = { ...address, multipleStatements: true, trace: false };
-    const connection = await mysql.createConnection(options);
-    await connection.query(`create database if not exists ${name}; use ${name};
-      set time_zone = '${zone}', lock_wait_timeout = 20,
-        sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO'`);
-    return connection;
-  };
+  const open = (zone: string) => openConnection(address, name, zone);
   const connect = async (zone: string): Promise<Session> => {
     const session = { zone, connection: await open(zone) };
     sessions.push(session);
@@ -94,6 +87,19 @@ export async function openMysql(
       await endSessions();
     },
   };
+}
+
+async function openConnection(
+  address: Address,
+  name: string,
+  zone: string,
+): Promise<mysql.Connection> {
+  const options = { ...address, multipleStatements: true, trace: false };
+  const connection = await mysql.createConnection(options);
+  await connection.query(`create database if not exists ${name}; use ${name};
+      set time_zone = '${zone}', lock_wait_timeout = 20,
+        sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO'`);
+  return connection;
 }
 
 function sessionOf(session: { readonly connection: mysql.Connection }): Session {

@@ -19,7 +19,8 @@ const DIALECTS = {
     flags: [],
     position: 'select @@gtid_binlog_pos',
     follow: `set global gtid_slave_pos = @@gtid_binlog_pos; change master to
-      master_host = '127.0.0.1', master_port = ?, master_user = 'root', master_use_gtid = slave_pos`,
+      master_host = '127.0.0.1', master_port = ?, master_user = 'root',
+      master_use_gtid = slave_pos`,
     wait: 'select master_gtid_wait(?, 30)',
   },
   mysql: {
