@@ -2,7 +2,7 @@
 import type { Conflict, Resolution } from '../../conflicts/index.ts';
 import { MsgpackReader, MsgpackWriter } from '../../encoding/msgpack/index.ts';
 import { decodeVersion, type KvClient, type KvVersion, type ValueCodec } from '../../kv/index.ts';
-import type { Version } from '../../versions/index.ts';
+import type { SiteLog, Version } from '../../versions/index.ts';
 import { hashOf, stemsOf, withSuffix } from './derived-name.ts';
 
 /** A conflict in a `ConflictStore`. */
@@ -111,6 +111,15 @@ export function supersededIdOf({ key, source, target }: Conflict<unknown>): stri
 /** The ids of a key's current conflicts begin with one of these. Those of other keys may, too. */
 export function conflictPrefixesOf(key: string): readonly string[] {
   return stemsOf(key).map((stem) => `${stem} `);
+}
+
+/** True if a key may have a conflict, or had one until recently. */
+export function hasConflictAbout(log: SiteLog, namespace: string, key: string): boolean {
+  return conflictPrefixesOf(key).some((prefix) => {
+    for (const record of log.behind(conflictsOf(namespace), prefix))
+      return record.key.startsWith(prefix);
+    return false;
+  });
 }
 
 /** Lists the records whose ids have one of those prefixes. */

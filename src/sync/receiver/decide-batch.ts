@@ -96,7 +96,7 @@ function decideFastPath<V>(
   const receptions: Reception[] = [];
   const writes: Write[] = [];
   const slowPath: SlowPathVersion[] = [];
-  const hasConflicts = localKeys?.hasConflict('') === true;
+  const hasConflicts = localKeys?.hasConflicts === true;
   for (const version of versions) {
     const { key } = version;
     const isFree = localKeys !== undefined && !(hasConflicts && localKeys.hasConflictAbout(key));

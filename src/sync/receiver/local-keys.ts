@@ -2,7 +2,7 @@
 // batch from another site has a thousand keys, and most of them need no other read.
 import type { KvMachine, KvProposer } from '../../kv/index.ts';
 import type { SiteLog, Version } from '../../versions/index.ts';
-import { conflictPrefixesOf, conflictsOf } from '../conflict-records/stored-conflict.ts';
+import { conflictsOf, hasConflictAbout } from '../conflict-records/stored-conflict.ts';
 
 type LocalMachine = Pick<KvMachine, 'query' | 'siteLog'>;
 
@@ -10,7 +10,6 @@ export class LocalKeys {
   readonly #machine: LocalMachine;
   readonly #log: SiteLog;
   readonly #namespace: string;
-  readonly #conflicts: string;
 
   /** Undefined if `machine` only serves watches, and is not a full `KvMachine`. */
   static of(machine: object | undefined, namespace: string): LocalKeys | undefined {
@@ -22,7 +21,6 @@ export class LocalKeys {
     this.#machine = machine;
     this.#log = machine.siteLog;
     this.#namespace = namespace;
-    this.#conflicts = conflictsOf(namespace);
   }
 
   get site(): string {
@@ -38,15 +36,14 @@ export class LocalKeys {
     return this.#log.latest(this.#namespace, key);
   }
 
-  /** True if there is a conflict whose id begins with `prefix`, or was one until recently. */
-  hasConflict(prefix: string): boolean {
-    for (const { key } of this.#log.behind(this.#conflicts, prefix)) return key.startsWith(prefix);
+  /** True if there is any conflict, or was one until recently. */
+  get hasConflicts(): boolean {
+    for (const _ of this.#log.behind(conflictsOf(this.#namespace), '')) return true;
     return false;
   }
 
-  /** True if this key may have a conflict. */
   hasConflictAbout(key: string): boolean {
-    return conflictPrefixesOf(key).some((prefix) => this.hasConflict(prefix));
+    return hasConflictAbout(this.#log, this.#namespace, key);
   }
 
   /** Wraps a proposer so that reads are served from the local machine. */

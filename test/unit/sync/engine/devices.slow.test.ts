@@ -360,3 +360,18 @@ test('two members of a device start together with another namespace', async () =
   await pass();
   expect(members.map(({ engine }) => engine.mayWrite('prices'))).toEqual([false, false]);
 });
+
+test('a device counts and discards a deletion that has beaten a read-only key', async () => {
+  const { hub, pass, world } = await openHub();
+  await hub.keys('prices').set('tea', 3);
+  await pass();
+  const till = await world.unstarted('till', { namespaces: NAMESPACES, peers: ['hub'] });
+  await till.keys('prices').set('tea', 0);
+  await till.keys('prices').delete('tea');
+  await world.value(till.engine.start());
+  await pass();
+  expect(till.status()).toMatchObject({ state: 'syncing', unsent: 1 });
+  await world.value(till.engine.discardUnsent('prices'));
+  await pass();
+  expect([till.get('tea', 'prices'), till.status().state]).toEqual([3, 'current']);
+});
