@@ -2,6 +2,7 @@
 
 import { CoxswainError, printable } from '../../errors.ts';
 import { type CliCommand, table } from '../../host/argument-parser/index.ts';
+import { isPattern } from '../../lib/grants.ts';
 import { shellWord } from '../../lib/shell-word.ts';
 import type {
   ConfirmedRestore,
@@ -27,6 +28,8 @@ const WAITS = 'This site was restored, and does not sync. See: npx coxswain peer
 const FOLLOWER = 'This member is not the leader, and knows only the peers that call it.';
 const RETURN =
   'The peers will send back the writes that the restore has discarded, deletions included.';
+const NEW_NAMESPACES =
+  'Do the same for each namespace that the devices bring back. See: npx coxswain namespaces';
 
 export const peers: CliCommand = {
   takes: '',
@@ -64,14 +67,14 @@ export const resumePeers: CliCommand = {
       if (devices.length > 0)
         lines.push('First repeat each later revocation, and each change of a grant or a secret.');
       lines.push(
-        ...rollbackLines(namespaces, 'N'),
+        ...rollbackLines(list, 'N'),
         'Nothing was changed. To resume, and to learn N, add --yes.',
       );
       return call.report({ ...list, isResumed: false }, lines.join('\n'));
     }
     const body = { confirmRestore: true };
     const { revision } = await requestJson<ConfirmedRestore>(call, 'peers', body);
-    lines.push('This site syncs again.', ...rollbackLines(namespaces, `${revision}`));
+    lines.push('This site syncs again.', ...rollbackLines(list, `${revision}`));
     return call.report({ devices, namespaces, revision, isResumed: true }, lines.join('\n'));
   },
 };
@@ -96,13 +99,20 @@ function reasonsIn(all: readonly SyncPeerStatus[]): readonly string[] {
   });
 }
 
-function rollbackLines(namespaces: readonly string[], revision: string): readonly string[] {
-  if (namespaces.length === 0) return [];
+function rollbackLines(
+  { devices, namespaces = [] }: PeerList,
+  revision: string,
+): readonly string[] {
+  const patterns = devices
+    .flatMap(({ grants }) => grants.filter(({ may }) => may === 'write'))
+    .flatMap((grant) => grant.namespaces.filter(isPattern));
+  if (namespaces.length + patterns.length === 0) return [];
   return [
     'If the restore was meant to undo those writes, wait until `npx coxswain peers` shows each',
     'peer as current. Then bring all sites back to the restored state. That undoes new writes too:',
     ...namespaces.map(
       (each) => `  npx coxswain rollback ${printable(shellWord(each))} --revision ${revision}`,
     ),
+    ...(patterns.length > 0 ? [NEW_NAMESPACES] : []),
   ];
 }

@@ -15,6 +15,8 @@ const MAX_NEW_NAMESPACES = 2000;
 /** The key `device NAME` in `.sync`. */
 export interface StoredGrants {
   readonly grants: readonly Grant[];
+  /** The names and patterns of earlier grants. The device may still have their keys. */
+  readonly former?: readonly string[];
 }
 
 export class DeviceSession {
@@ -61,6 +63,12 @@ export class DeviceSession {
 
   get rescanAt(): number {
     return Math.max(this.grantedAt, metadataRevision(this.#log, this.rescanKey));
+  }
+
+  /** True if an earlier grant has covered the namespace, whatever the present ones do. */
+  wasGranted(namespace: string): boolean {
+    const { former = [] } = readMetadata<StoredGrants>(this.#log, this.grantsKey).value ?? {};
+    return isGranted([{ may: 'read', namespaces: former }], 'read', namespace);
   }
 
   mayWrite(namespace: string): boolean {

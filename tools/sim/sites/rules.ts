@@ -22,7 +22,7 @@ export function findBrokenRule(
   const isOld = Boolean(plan.oldSteps);
   if (events.has('dead letter: clock') && !isOld) return 'lets a version wait for a clock';
   if (!plan.purges && maxTombstones === undefined) {
-    if (opened.type === 'forget' && !opened.namespaces) return 'purges tombstones that have room';
+    if (opened.type === 'forget') return 'purges tombstones that have room';
     // Keys from before a site's first engine, or before its upgrade, leave no trace.
     const mayInfer = isOld || plan.extremes?.isNamedLater === true;
     if (events.has('deletion by absence') && !mayInfer) return 'takes a missing key for a deletion';

@@ -1,8 +1,8 @@
 // Sends the records of conflicts that have a loser. A key's versions carry only the winner, so
 // without its record a write that has lost would exist at no other site.
 //
-// A record travels like a version: with its transaction, or before the first page of a scan. A hub
-// sends none to its devices.
+// A record travels like a version: with its transaction, or before the first page of a scan. After
+// an upgrade or a change of grants, a site asks for all records once. A hub sends its devices none.
 import { type SiteLog, siteNameOf, type Version } from '../../../versions/index.ts';
 import { BatchBudget } from '../formats/batch-budget.ts';
 import type { Checkpoint } from '../formats/checkpoint.ts';

@@ -35,7 +35,7 @@ export interface Checkpoint {
    * Set during a scan. Later keys have not been copied, except for changes that the cursor passed.
    */
   readonly scan?: Scan | undefined;
-  /** Set during the first part of a scan. Release 0.8 drops it. */
+  /** Set while the receiver copies conflict records: before a scan, and after an upgrade. */
   readonly losers?: LoserScan | undefined;
   /** The scan follows a complete copy, and the cursor has skipped no transaction since. */
   readonly isRescan?: true | undefined;
@@ -68,9 +68,7 @@ export function withRescan(checkpoint: Checkpoint): Checkpoint {
 export function isSameCheckpoint(a: Checkpoint | undefined, b: Checkpoint | undefined): boolean {
   if (a === undefined || b === undefined) return a === b;
   const isSame = isSameCursor(a.cursor, b.cursor) && isSameScan(a.scan, b.scan);
-  // A member of release 0.8 answers a checkpoint without its `losers`.
-  if (a.losers && b.losers && !isSameScan(a.losers, b.losers)) return false;
-  return isSame && isSameSet(a.namespaces, b.namespaces);
+  return isSame && isSameScan(a.losers, b.losers) && isSameSet(a.namespaces, b.namespaces);
 }
 
 export function isSameCursor(a: LogCursor, b: LogCursor): boolean {

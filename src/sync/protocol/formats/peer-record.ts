@@ -4,7 +4,13 @@
 import { decodeUtf8 } from '../../../lib/encodings.ts';
 import type { Dot, JsonValue } from '../../../versions/index.ts';
 import { canonicalBytes } from '../../../versions/internal.ts';
-import { type Checkpoint, isSameCursor, type LogCursor, withRescan } from './checkpoint.ts';
+import {
+  type Checkpoint,
+  isSameCursor,
+  type LogCursor,
+  type LoserScan,
+  withRescan,
+} from './checkpoint.ts';
 import type { HashedVector } from './hashed-vector.ts';
 import { fromStoredRecord, toStoredRecord } from './wire-names.ts';
 
@@ -12,6 +18,7 @@ import { fromStoredRecord, toStoredRecord } from './wire-names.ts';
 export const METADATA_NAMESPACE = '.sync';
 const PEER = 'from ';
 const MAX_CURSORS = 64;
+const ALL_LOSERS: LoserScan = { namespace: '', afterKey: '', since: 0 };
 
 /** The circumstances under which a checkpoint was reached. If they change, a scan follows. */
 export interface CheckpointBasis {
@@ -19,6 +26,8 @@ export interface CheckpointBasis {
   readonly forks?: number;
   /** Missing if the peer or this site ran release 0.6 or older. */
   readonly hasLines?: true;
+  /** Missing if the peer or this site ran release 0.8 or older, and so sent no losers. */
+  readonly hasLosers?: true;
   /** The revision of a device's grants. */
   readonly grantedAt?: number;
   /** The namespaces in which those grants have let the cursor skip the device's writes. */
@@ -49,15 +58,20 @@ export function checkpointOf(
   device?: { mayWrite(namespace: string): boolean },
 ): Checkpoint | undefined {
   if (reached === undefined) return undefined;
-  const { checkpoint, forks = 0, grantedAt, hasLines, skipped } = reached;
+  const { forks = 0, grantedAt, hasLines, hasLosers, skipped } = reached;
+  const { losers, ...checkpoint } = reached.checkpoint;
   // A checkpoint from before the news of a fork has copied no namespace.
   if (forks < (now.forks ?? 0)) return { cursor: checkpoint.cursor, namespaces: [] };
   // Release 0.6 has sent no knowledge, and may have left deleted keys behind.
   const isUpgraded = now.hasLines === true && hasLines !== true;
-  if (!isUpgraded && grantedAt === now.grantedAt) return checkpoint;
+  const isValid = !isUpgraded && grantedAt === now.grantedAt;
+  // The cursor may have passed losers that were not sent, or that the grants did not let in.
+  const pending = isValid && hasLosers ? losers : ALL_LOSERS;
+  const owed = now.hasLosers && pending && { losers: pending };
+  if (isValid) return losers || owed ? { ...checkpoint, ...owed } : reached.checkpoint;
   const { isRescan, ...scanning } = withRescan(checkpoint);
   const hasGap = skipped?.some((namespace) => device?.mayWrite(namespace) ?? true);
-  return isRescan && !hasGap ? { ...scanning, isRescan } : scanning;
+  return { ...scanning, ...(isRescan && !hasGap && { isRescan }), ...owed };
 }
 
 export function keyOfPeer(site: string): string {

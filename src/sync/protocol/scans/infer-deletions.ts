@@ -17,26 +17,32 @@ const NO_TIME = '0000000000000000';
  * Returns a deletion for each local key that is missing from the batch's page, provided that the
  * sender has forgotten the key's write.
  */
-export function inferDeletions(
-  { next, page, versions }: VersionBatch,
-  log: SiteLog,
-): readonly Version[] {
+export function inferDeletions(batch: VersionBatch, log: SiteLog): readonly Version[] {
+  const { next, page } = batch;
   if (page === undefined) return [];
-  const { afterKey, namespace, ranges = [], same, upTo } = page;
+  const { ranges = [], versionVector } = page;
+  const deadKeys = new Set(page.deadKeys);
+  return [...missingFromPage(batch, log)]
+    .filter((local) => !deadKeys.has(local.key) && knowsWithRanges(versionVector, ranges, local))
+    .map((local) => deletionOf(local, page, next.cursor.site));
+}
+
+/** The existing local keys in the range of the batch's page, which the sender lacks. */
+export function* missingFromPage(
+  { page, versions }: VersionBatch,
+  log: SiteLog,
+): Generator<Version, void, undefined> {
+  if (page === undefined) return;
+  const { afterKey, namespace, same, upTo } = page;
   /** Built lazily: a new site has no local keys, and never needs this set. */
   let sent: ReadonlySet<string> | undefined;
-  const deadKeys = new Set(page.deadKeys);
-  const deletions: Version[] = [];
   for (const local of log.behind(namespace, afterKey)) {
     const { deleted, key } = local;
-    if (upTo !== undefined && key > upTo) break;
+    if (upTo !== undefined && key > upTo) return;
     sent ??= keysIn(namespace, versions);
     if (deleted || sent.has(key)) continue;
-    if (deadKeys.has(key) || !knowsWithRanges(page.versionVector, ranges, local)) continue;
-    if (same.some(([from, end]) => key > from && key <= end)) continue;
-    deletions.push(deletionOf(local, page, next.cursor.site));
+    if (!same.some(([from, end]) => key > from && key <= end)) yield local;
   }
-  return deletions;
 }
 
 /** A tombstone that stands for no write, so any version of its key replaces it. */

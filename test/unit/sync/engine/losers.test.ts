@@ -195,13 +195,18 @@ test.each([
   expect(await plan(Buffer.isBuffer(bytes) ? bytes : conflictRecords().encode(record))).toEqual([]);
 });
 
-test('a site of 0.8.0 is sent no record', async () => {
+test('a site of 0.8.0 is sent no record, and gets it after its upgrade', async () => {
   const { eu, us } = await pair();
+  const asOld = (message) =>
+    codec.encode({ ...message, header: { ...message.header, takesLosers: undefined } });
+  world.lines.onRequest = ({ bytes }) => asOld(codec.decodeRequest(bytes));
+  world.lines.onResponse = ({ bytes }) => asOld(codec.decodeResponse(bytes));
   await loseAtHome(us, eu);
-  world.lines.onRequest = ({ bytes }) => {
-    const request = codec.decodeRequest(bytes);
-    return codec.encode({ ...request, header: { ...request.header, takesLosers: undefined } });
-  };
-  await run(eu, 'pull', 'us');
+  await run(us, 'push', 'eu');
   expect([eu.latest('k').settled, await losersAt(eu)]).toEqual([true, []]);
+  world.lines.heal();
+  await run(us, 'pull', 'eu');
+  expect(us.status().state).toBe('syncing');
+  await run(us, 'push', 'eu');
+  expect([await losersAt(eu), us.status().state]).toEqual([['us k'], 'current']);
 });

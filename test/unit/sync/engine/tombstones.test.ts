@@ -108,3 +108,40 @@ test('the tombstones of a local namespace do not displace those that a peer need
   expect([...eu.machine.tombstoneCounts]).toEqual([['shop', 10]]);
   expect((await eu.image()).digest()).toBe(eu.machine.digest());
 });
+
+test('a purge waits for the devices that have had the namespace, and for no others', async () => {
+  const { hub, openTill, pass } = await openHub();
+  const grant = (...namespaces) =>
+    hub.engine.devices.update('till', { grants: [{ may: 'write', namespaces }] });
+  await hub.engine.devices.add('away', { grants: [{ may: 'read', namespaces: ['news'] }] });
+  const till = await openTill();
+  for (const namespace of ['prices', 'shop', 'users']) await hub.keys(namespace).set('k', 1);
+  await pass();
+  till.engine.pause();
+  await till.keys().set('k', 2);
+  await grant('prices');
+  await pass();
+  for (const namespace of ['prices', 'shop', 'users']) await hub.keys(namespace).delete('k');
+  till.engine.resume();
+  await pass(MINUTE);
+  await compact(hub);
+  const { maintenance } = hub.engine;
+  await maintenance.forgetApplied();
+  expect([...hub.machine.tombstoneCounts.keys()]).toEqual(['shop']);
+  expect(maintenance.peersBefore(hub.latest('k').revision)).toEqual(['till']);
+  await grant('prices', 'shop');
+  await maintenance.forgetApplied();
+  await pass(MINUTE);
+  expect([hub.get('k'), till.get('k')]).toEqual([undefined, undefined]);
+});
+
+test('a wait after a compaction does not wait for the next heartbeat', async () => {
+  const { hub, openTill, pass, world } = await openHub();
+  const till = await openTill();
+  await pass();
+  await hub.keys().set('k', 1);
+  await pass();
+  await compact(till);
+  await world.value(till.engine.waitFor('hub', {}, { timeoutMs: 1000 }));
+  expect(till.status().state).toBe('current');
+});

@@ -215,3 +215,24 @@ test.each([true, false])('a hub orders a scan only for a device of 0.8: %s', asy
   await narrowAfter(() => laptop.keys('submitted').set('new', 1));
   expect(hub.latest('rescan ann', '.sync') !== undefined).toBe(isOld);
 });
+
+test('a transaction waits as a whole for a namespace that is no longer replicated', async () => {
+  const { hub, openTill, pass, world } = await openHub();
+  const namespaces = ['shelf', 'shop'];
+  const till = await openTill({ namespaces });
+  await pass();
+  await world.value(till.engine.close());
+  const writes = namespaces.map((namespace) => ({
+    namespace,
+    key: 'k',
+    content: Buffer.from('1'),
+  }));
+  await till.proposer.propose({ type: 'write', writes });
+  const shorter = await openTill({ namespaces: ['shop'], machine: till.machine });
+  await pass();
+  expect([hub.get('k'), shorter.status().unsent]).toEqual([undefined, 2]);
+  await world.value(shorter.engine.close());
+  await openTill({ namespaces, machine: till.machine });
+  await pass();
+  expect([hub.get('k'), hub.get('k', 'shelf')]).toEqual([1, 1]);
+});
