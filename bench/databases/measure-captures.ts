@@ -45,7 +45,11 @@ export async function measureCaptures(
       if (known === undefined) costs.push(cost);
       cost.times[capture].push(ms);
     };
-    const work = (pool: mysql.Pool) => measure(pool, THREAD[kind], fromPg(pair.to), load, record);
+    const work = async (pool: mysql.Pool) => {
+      const application = await pool.getConnection();
+      const measuring = measure(pool, application, THREAD[kind], fromPg(pair.to), load, record);
+      await measuring.finally(() => application.release());
+    };
     await withMysql(kind, work).finally(() => pair.drop());
   }
   return costs;
@@ -62,12 +66,12 @@ function threadCpuMs(thread: string): number {
 
 async function measure(
   pool: mysql.Pool,
+  application: mysql.PoolConnection,
   findThread: string,
   to: ReturnType<typeof fromPg>,
   { rounds, rows, singles }: TriggerLoad,
   record: (work: string, capture: Capture, ms: number) => void,
 ): Promise<void> {
-  const application = await pool.getConnection();
   const thread = String((await application.query({ sql: findThread, rowsAsArray: true }))[0]);
   const totalCpuMs = () => {
     const { system, user } = process.cpuUsage();
@@ -115,7 +119,6 @@ async function measure(
       await resumed?.close();
     }
   }
-  application.release();
 }
 
 export function capturesTable(

@@ -36,6 +36,8 @@ export async function startMysqlPair(kind: MysqlKind, program: string): Promise<
   const { flags, follow, position, wait } = DIALECTS[kind];
   const start = (id: number) =>
     startMysql(kind, program, [...FLAGS, ...flags, `--server-id=${id}`]);
+  // Each server ends with this process, by a listener of its own.
+  process.setMaxListeners(process.getMaxListeners() + 2);
   let [primary, standby] = await Promise.all([start(1), start(2)]);
   const address = { host: '127.0.0.1', port: primary.port, user: 'root' };
   const query = async (port: number, sql: string, ...values: unknown[]) => {
