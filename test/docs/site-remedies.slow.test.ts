@@ -137,30 +137,33 @@ test.each(['before', 'after'])(
   },
 );
 
-test('if hub and till are restored, and the till syncs first, a lost order returns', async () => {
-  const { hub, openTill, pass, start, world } = await openHub();
-  await hub.engine.devices.add('other', { grants: GRANTS });
-  const other = await world.site('other', { namespaces: NAMESPACES, peers: ['hub'] });
-  await pass();
-  // The till has not synced before the hub's backup.
-  const hubImage = await hub.image();
-  const till = await openTill();
-  await till.keys().set('early', 1);
-  await pass();
-  const tillImage = await till.image();
-  await till.keys().set('order', 1);
-  await pass();
-  for (const { engine } of [hub, till]) await world.value(engine.close());
-  world.lines.cut('other');
-  const restoredHub = await start(hubImage);
-  const restored = await openTill({ machine: tillImage, engine: { random: () => 0.25 } });
-  await writeKeys(restored, 'new', 20);
-  await pass(70_000);
-  world.lines.heal();
-  await pass(140_000);
-  for (const site of [restoredHub, other, restored])
-    expect([site.get('order'), sizeOf(site)]).toEqual([1, 22]);
-});
+test.each(['other', 'till'])(
+  'hub and till are restored, %s is late: an order returns',
+  async (late) => {
+    const { hub, openTill, pass, start, world } = await openHub();
+    await hub.engine.devices.add('other', { grants: GRANTS });
+    const other = await world.site('other', { namespaces: NAMESPACES, peers: ['hub'] });
+    await pass();
+    // The till has not synced before the hub's backup.
+    const hubImage = await hub.image();
+    const till = await openTill();
+    await till.keys().set('early', 1);
+    await pass();
+    const tillImage = await till.image();
+    await till.keys().set('order', 1);
+    await pass();
+    for (const { engine } of [hub, till]) await world.value(engine.close());
+    world.lines.cut(late);
+    const restoredHub = await start(hubImage);
+    const restored = await openTill({ machine: tillImage, engine: { random: () => 0.25 } });
+    await writeKeys(restored, 'new', 20);
+    await pass(70_000);
+    world.lines.heal();
+    await pass(140_000);
+    for (const site of [restoredHub, other, restored])
+      expect([site.get('order'), sizeOf(site)]).toEqual([1, 22]);
+  },
+);
 
 test.each(['closed', 'running'])(
   'a %s device is copied and renamed, and loses no order',
