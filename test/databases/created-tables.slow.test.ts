@@ -194,16 +194,14 @@ describe.skipIf(!has('mysql', 'postgres'))('from MariaDB to PostgreSQL', () => {
     );
     const to = await open('postgres');
     const sync = await streams.start(from, to, 'all', created);
-    const [finding] = await findingsOf(sync);
-    expect(finding).toEqual({
-      name: 'foreign-key:c.code',
-      message: expect.stringMatching(/violates/),
-    });
-    expect(streams.warnings).toEqual([expect.stringContaining('lacks its foreign key')]);
+    const accept = ['collation:c', 'collation:p'];
+    expect((await namesOf(sync)).sort()).toEqual([...accept, 'foreign-key:c.code']);
+    expect(streams.warnings).toEqual([expect.stringMatching(/lacks its foreign key.*violates/)]);
     await from.run("update c set code = 'DE'");
-    await sync.caughtUp();
+    const finding = (await findingsOf(sync)).at(-1);
+    expect(finding.message).not.toContain('violates');
     await to.run(statementOf(finding));
-    await sync.cutOver({ quietMs: 0 });
+    await sync.cutOver({ quietMs: 0, accept });
   });
 });
 

@@ -2,6 +2,7 @@
 import type { SqlConnection, SqlRows } from '../shared/sql-database.ts';
 import { list } from '../shared/sql-text.ts';
 import {
+  type CheckDesign,
   type ColumnDefault,
   type ColumnDesign,
   CREATED_MARK,
@@ -28,19 +29,60 @@ const FOREIGN_KEYS = `select constraint_name, column_name, referenced_table_name
 const ACTIONS = `select constraint_name, lower(delete_rule), lower(update_rule)
   from information_schema.referential_constraints
   where constraint_schema = database() and table_name = ?`;
+const CHECKS = `select constraint_name, convert(check_clause using utf8mb4)
+  from information_schema.check_constraints`;
+const MARIADB_CHECKS = `${CHECKS} where constraint_schema = database() and table_name = ?
+  order by 1`;
+const MYSQL_CHECKS = `${CHECKS} join information_schema.table_constraints
+  using (constraint_schema, constraint_name)
+  ${OF_TABLE} and constraint_type = 'CHECK' and enforced = 'YES' order by 1`;
+/** It has no row for UTC. A zone such as that of London equals UTC in one season. */
+const ZONE = `
+  select if(@@global.time_zone = 'SYSTEM', @@system_time_zone, @@global.time_zone)
+  from (select now() as t union select now() + interval 6 month) seasons
+  where convert_tz(t, '+00:00', @@global.time_zone) <> t`;
 const COMMENT = `select table_comment from information_schema.tables ${OF_TABLE}`;
 
 export async function readMysqlDesign(connection: SqlConnection, id: string): Promise<TableDesign> {
   const read = async (text: string) => (await connection.query(text, [id])).rows;
   const actions = await read(ACTIONS);
+  const columns = await read(COLUMNS);
+  const isMariadb = columns[0]?.[5] === '1';
+  const checks = columns.length === 0 ? [] : await read(isMariadb ? MARIADB_CHECKS : MYSQL_CHECKS);
   return {
     isCreated: (await read(COMMENT))[0]?.[0] === CREATED_MARK,
-    columns: (await read(COLUMNS)).map(columnOf),
+    columns: columns.map(columnOf),
     indexes: groupBy(await read(INDEXES), ([name]) => `${name}`).map(indexOf),
     foreignKeys: groupBy(await read(FOREIGN_KEYS), ([name]) => `${name}`).map((rows) =>
       foreignKeyOf(rows, actions),
     ),
+    checks: checks.map((row) => checkOf(row, isMariadb)),
+    zone: await readMysqlZone(connection),
   };
+}
+
+/** The default time zone of the sessions. Undefined for UTC. */
+export async function readMysqlZone(connection: SqlConnection): Promise<string | undefined> {
+  return (await connection.query(ZONE)).rows[0]?.[0] ?? undefined;
+}
+
+/** MySQL's catalog shows each byte of a check's UTF-8 as a character. */
+function mendText(text: string): string {
+  const mended = Buffer.from(text, 'latin1').toString();
+  return Buffer.from(mended).toString('latin1') === text ? mended : text;
+}
+
+function checkOf([name, clause]: SqlRows[number], isMariadb: boolean): CheckDesign {
+  const shown = isMariadb ? String(clause) : expressionOf(mendText(String(clause)));
+  const sql = shown.replace(/\\./gs, (pair) => (pair === "\\'" ? "''" : pair));
+  // The catalog may garble characters outside ASCII, or show them as `?`.
+  return { name: String(name), sql, isPortable: !/[^ -~]|\?/.test(sql) };
+}
+
+function membersOf(type: string): readonly string[] | undefined {
+  if (!type.startsWith('enum(')) return undefined;
+  const members = type.match(/'(?:[^']|'')*'/g) ?? [];
+  return members.map((member) => `${readLiteral(member)}`.replaceAll('\\\\', '\\'));
 }
 
 export function groupBy(rows: SqlRows, idOf: (row: SqlRows[number]) => string): readonly SqlRows[] {
@@ -69,6 +111,11 @@ function columnOf(row: SqlRows[number]): ColumnDesign {
     generated: generated ? read(generated) : undefined,
     attributes: `${type}${text}${isNullable === '1' ? '' : ' not'} null`,
     isStamped: /on update/i.test(`${extra}`),
+    isRequired: isNullable !== '1',
+    collation: collation
+      ? { sql: collation, isLoose: collation.endsWith('_ci') && !/^(enum|set)/.test(`${type}`) }
+      : undefined,
+    members: membersOf(`${type}`),
   };
 }
 
@@ -134,14 +181,18 @@ export const MYSQL_SYNTAX: DesignSyntax = {
     // MySQL takes only an expression as the default of such a column.
     return LONG.test(type) ? `(${quoteMysqlText(value)})` : quoteMysqlText(value);
   },
-  now: (type, isUtc) => {
+  now: (type, zone) => {
     const [found, digits = '()'] = /^(?:datetime|timestamp)(\(\d\))?/.exec(type) ?? [];
-    return found && `(${isUtc ? 'utc' : 'current'}_timestamp${digits})`;
+    if (zone === undefined) return found && `(current_timestamp${digits})`;
+    const utc = `utc_timestamp${digits}`;
+    const local = `convert_tz(${utc}, '+00:00', ${quoteMysqlText(zone)})`;
+    return found && `(${zone === 'UTC' ? utc : local})`;
   },
   prefixLength: (type, columns) => {
     const most = Math.floor(MAX_INDEX_CHARACTERS / columns);
     const length = Number(/^var(?:char|binary)\((\d+)\)/.exec(type)?.[1] ?? 0);
-    return LONG.test(type) || length > most ? most : undefined;
+    const characters = type.startsWith('varbinary') ? length / 4 : length;
+    return LONG.test(type) || characters > most ? most : undefined;
   },
   stamp: (table, column, trigger) => {
     const value = `if(new.${column} <=> old.${column}, now(6), new.${column})`;

@@ -13,6 +13,8 @@ export interface ProposalTarget {
 /** InnoDB's limits are 3,072 bytes for a key and 65,535 for a row, at four bytes a character. */
 const MAX_KEY_BYTES = 3072;
 const MAX_ROW_CHARACTERS = 12_000;
+/** What a row keeps free for the columns of foreign keys. */
+const MAX_LINKED_CHARACTERS = 2400;
 /** No other type takes more room in a key. */
 const FIXED_BYTES = 36 * 4;
 
@@ -65,13 +67,18 @@ function sameType({ native }: SourceColumn, target: ProposalTarget): string | un
 }
 
 /** `maxLength` limits a string; one that may be longer gets a type without a length. */
-function typeOf(column: SourceColumn, target: ProposalTarget, maxLength: number): string {
+function typeOf(
+  column: SourceColumn,
+  target: ProposalTarget,
+  maxLength: number,
+  isIndexed = column.isKey,
+): string {
   const type = baseTypeOf(column);
   const known = column.dialect === 'mysql' ? sameType(column, target) : fixedType(type);
   if (known !== undefined) return known;
-  if (type === 'bytea') return column.isKey ? `varbinary(${4 * maxLength})` : 'longblob';
+  if (type === 'bytea') return isIndexed ? `varbinary(${4 * maxLength})` : 'longblob';
   const length = lengthOf(column) ?? Number.POSITIVE_INFINITY;
-  const isBounded = column.isKey || length <= maxLength;
+  const isBounded = isIndexed || length <= maxLength;
   const text = isBounded ? `varchar(${Math.min(length, maxLength)})` : 'longtext';
   return `${text} ${exactText(target)}`;
 }
@@ -81,16 +88,38 @@ export function defineColumn(column: SourceColumn, target: ProposalTarget): stri
   return `${quoteMysqlName(column.target)} ${typeOf(column, target, 255)}`;
 }
 
-export function proposeTable(
-  { clauses, columns, key, mapping }: SourceTable,
-  target: ProposalTarget,
-): string {
-  const strings = key.filter((column) => fixedType(baseTypeOf(column)) === undefined).length;
-  const keyBytes = MAX_KEY_BYTES - FIXED_BYTES * (key.length - strings);
-  const keyLength = Math.max(1, Math.floor(keyBytes / 4 / Math.max(1, strings)));
+/** The most characters that each string may have, if these columns are to fit into one index. */
+function lengthInIndex(columns: readonly SourceColumn[]): number {
+  const strings = columns.filter((column) => fixedType(baseTypeOf(column)) === undefined).length;
+  const bytes = MAX_KEY_BYTES - FIXED_BYTES * (columns.length - strings);
+  return Math.max(1, Math.floor(bytes / 4 / Math.max(1, strings)));
+}
+
+/** The limits of the strings on either end of a foreign key, which needs them whole in an index. */
+function linkedLengths({ columns, native }: SourceTable): ReadonlyMap<SourceColumn, number> {
+  const ends = (native?.foreignKeys ?? []).flatMap((key) => [
+    ...(key.child === native?.id ? [key.columns] : []),
+    ...(key.parent === native?.id ? [key.parentColumns] : []),
+  ]);
+  const lengths = new Map<SourceColumn, number>();
+  for (const names of ends) {
+    const end = columns.filter((it) => it.constant !== undefined || names.includes(it.name));
+    for (const column of end) {
+      if (column.isKey || fixedType(baseTypeOf(column)) !== undefined) continue;
+      lengths.set(column, Math.min(lengthInIndex(end), lengths.get(column) ?? MAX_KEY_BYTES));
+    }
+  }
+  return lengths;
+}
+
+export function proposeTable(source: SourceTable, target: ProposalTarget): string {
+  const { clauses, columns, key, mapping } = source;
+  const keyLength = lengthInIndex(key);
+  const linked = linkedLengths(source);
   const short = columns.map(lengthOf).filter((length) => length !== undefined && length <= 1000);
   const total = short.reduce((sum: number, length = 0) => sum + length, 0);
   const maxLength = total <= MAX_ROW_CHARACTERS ? 1000 : MAX_ROW_CHARACTERS / short.length;
+  const room = MAX_LINKED_CHARACTERS + Math.max(0, MAX_ROW_CHARACTERS - total);
   // A table has one counter, and that would replace null by a number.
   const numbered = [...key, ...columns].find(
     (column) =>
@@ -99,7 +128,11 @@ export function proposeTable(
       /^(\w*int|float|double)\b/.test(typeOf(column, target, maxLength)),
   );
   const definitions = list(columns, (column) => {
-    const type = typeOf(column, target, column.isKey ? keyLength : maxLength);
+    const limit = linked.get(column);
+    const type =
+      limit === undefined
+        ? typeOf(column, target, column.isKey ? keyLength : maxLength)
+        : typeOf(column, target, Math.min(limit, Math.floor(room / linked.size)), true);
     const isNumbered = column === numbered;
     // Only a column that begins an index can be numbered.
     const index = isNumbered && column !== key[0] ? `, key (${quoteMysqlName(column.target)})` : '';

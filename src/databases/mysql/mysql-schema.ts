@@ -21,7 +21,7 @@ import {
   quoteMysqlName,
   readMysqlColumn,
 } from './mysql-catalog.ts';
-import { groupBy, readMysqlDesign } from './mysql-design.ts';
+import { groupBy, readMysqlDesign, readMysqlZone } from './mysql-design.ts';
 import { queryIfAllowed } from './mysql-server.ts';
 
 export interface MysqlLimits {
@@ -66,11 +66,6 @@ const FOREIGN_KEYS = `
 const ACTIONS = `
   select constraint_name, table_name, delete_rule from information_schema.referential_constraints
   where constraint_schema = database()`;
-/** It has no row for UTC. A zone such as that of London equals UTC in one season. */
-const ZONE = `
-  select if(@@global.time_zone = 'SYSTEM', @@system_time_zone, @@global.time_zone)
-  from (select now() as t union select now() + interval 6 month) seasons
-  where convert_tz(t, '+00:00', @@global.time_zone) <> t`;
 const IDENTITY = `show variables where variable_name in
   ('server_uid', 'server_uuid', 'hostname', 'port', 'datadir')`;
 
@@ -208,7 +203,7 @@ export function mysqlInspector(database: SqlDatabase): SourceInspector {
         );
         const cursors = new Map(rows?.map(([name, text]) => [String(name), text ?? undefined]));
         const identity = await readIdentity(connection, label);
-        const zone = (await connection.query(ZONE)).rows[0]?.[0] ?? undefined;
+        const zone = await readMysqlZone(connection);
         return { dialect: 'mysql', identity, zone, tables, cursors };
       }),
   };

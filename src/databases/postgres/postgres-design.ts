@@ -2,9 +2,12 @@
 import type { SqlConnection, SqlRows } from '../shared/sql-database.ts';
 import { quoteName, quoteText } from '../shared/sql-text.ts';
 import {
+  type CheckDesign,
   type ColumnDefault,
+  type ColumnDesign,
   CREATED_MARK,
   type DesignSyntax,
+  FIXED_ZONE,
   type ForeignKeyDesign,
   type IndexDesign,
   readLiteral,
@@ -12,12 +15,74 @@ import {
 } from '../sink/table-design.ts';
 import { withoutSearchPath } from './catalog.ts';
 
+/** Creates the schema `n`, unless a target with the table $1 has it anyway. */
+const CREATE_SCHEMA = `case when n.nspname in ('public', 'pg_catalog')
+    or n.oid = (select relnamespace from pg_class where oid = a.attrelid) then ''
+  else format('create schema if not exists %I; ', n.nspname) end`;
+
+/** The collation of the column `a`. The field for the locale differs between versions. */
+const COLLATION = `
+  select json_build_object('sql', format('%I.%I', n.nspname, c.collname),
+    'isLoose', not c.collisdeterministic, 'setup', case when c.oid < 16384 then '' else
+      ${CREATE_SCHEMA} || format(
+        'create collation if not exists %I.%I (provider = %s, %s, deterministic = %s%s); ',
+        n.nspname, c.collname,
+        case c.collprovider when 'i' then 'icu' when 'b' then 'builtin' else 'libc' end,
+        case when c.collprovider = 'c'
+          then format('lc_collate = %L, lc_ctype = %L', c.collcollate, c.collctype)
+          else format('locale = %L',
+            coalesce(j ->> 'colllocale', j ->> 'colliculocale', j ->> 'collcollate')) end,
+        c.collisdeterministic::text, ', rules = ' || quote_literal(j ->> 'collicurules')) end)
+  from pg_collation c join pg_namespace n on n.oid = c.collnamespace, to_jsonb(c) j
+  where c.oid = a.attcollation and c.collname <> 'default'`;
+
+/** The sequence of the column `a`: that of its identity, or the one that its default `d` names. */
+const SEQUENCE = `
+  select json_build_object('name', c.relname, 'sql', c.oid::regclass::text,
+    'setup', ${CREATE_SCHEMA}, 'step', s.seqincrement::text,
+    'options', format('as %s increment %s minvalue %s maxvalue %s start %s %scycle',
+      s.seqtypid::regtype, s.seqincrement, s.seqmin, s.seqmax, s.seqstart,
+      case when not s.seqcycle then 'no ' end),
+    'isOwned', exists (select from pg_depend where classid = 'pg_class'::regclass
+      and (objid, refobjid, refobjsubid) = (c.oid, a.attrelid, a.attnum)),
+    'isShared', exists (select from pg_depend p join pg_attrdef o on o.oid = p.objid
+      where p.classid = 'pg_attrdef'::regclass and p.refclassid = 'pg_class'::regclass
+        and p.refobjid = c.oid and o.oid is distinct from d.oid
+        and pg_partition_root(o.adrelid) is distinct from a.attrelid))
+  from (select objid from pg_depend where refclassid = 'pg_class'::regclass and deptype = 'i'
+        and classid = refclassid and (refobjid, refobjsubid) = (a.attrelid, a.attnum)
+      union all select refobjid from pg_depend
+      where classid = 'pg_attrdef'::regclass and objid = d.oid) used(id)
+    join pg_sequence s on s.seqrelid = id join pg_class c on c.oid = id
+    join pg_namespace n on n.oid = c.relnamespace
+  order by c.relname limit 1`;
+
 const COLUMNS = `
   select a.attname, format_type(a.atttypid, a.atttypmod), a.attgenerated <> '',
-    coalesce(pg_get_expr(d.adbin, d.adrelid), pg_get_expr(t.typdefaultbin, 0))
+    coalesce(pg_get_expr(d.adbin, d.adrelid), pg_get_expr(t.typdefaultbin, 0)),
+    a.attnotnull or t.typnotnull, (${COLLATION}), (${SEQUENCE}),
+    (select json_agg(enumlabel order by enumsortorder) from pg_enum
+      where enumtypid in (t.oid, t.typbasetype))
   from pg_attribute a join pg_type t on t.oid = a.atttypid
     left join pg_attrdef d on (d.adrelid, d.adnum) = (a.attrelid, a.attnum)
   where a.attrelid = to_regclass($1) and a.attnum > 0 and not a.attisdropped order by a.attnum`;
+
+/** Those of the table, and those of the domains of its columns. */
+const CHECKS = `
+  with recursive types as (
+    select attname, atttypid as type from pg_attribute
+    where attrelid = to_regclass($1) and attnum > 0 and not attisdropped union all
+    select attname, typbasetype from types join pg_type on oid = type where typbasetype <> 0)
+  select conname::text, pg_get_expr(conbin, conrelid), convalidated, null from pg_constraint
+  where conrelid = to_regclass($1) and contype = 'c' union all
+  select (attname || '_' || conname)::name::text, pg_get_expr(conbin, 0), convalidated,
+    quote_ident(attname)
+  from types join pg_constraint on contypid = type and contype = 'c' order by 1`;
+
+/** It has no row for UTC. A zone such as that of London equals UTC in one season. */
+const zoneIn = (field: string) => `
+  select ${field} from pg_settings, (values (now()), (now() + interval '6 months')) seasons (t)
+  where name = 'TimeZone' and t at time zone ${field} <> t at time zone 'UTC'`;
 
 /** The names of the columns with these numbers, joined by an aggregate. */
 const namesOf = (aggregate: string, table: string, numbers: string) => `(
@@ -62,15 +127,44 @@ export function readPostgresDesign(connection: SqlConnection, id: string): Promi
   const read = async (text: string) => (await connection.query(text, [id])).rows;
   return withoutSearchPath(connection, async () => ({
     isCreated: (await read(COMMENT))[0]?.[0] === CREATED_MARK,
-    columns: (await read(COLUMNS)).map(([name, type, isGenerated, sql]) => ({
-      name: String(name),
-      type: String(type),
-      default: sql && isGenerated === 'f' ? defaultOf(sql, String(type)) : undefined,
-      generated: isGenerated === 't' ? String(sql) : undefined,
-    })),
+    columns: (await read(COLUMNS)).map(columnOf),
     indexes: (await read(INDEXES)).map(indexOf),
     foreignKeys: (await read(FOREIGN_KEYS)).map(foreignKeyOf),
+    checks: (await read(CHECKS)).map(checkOf),
+    zone: await readPostgresZone(connection),
   }));
+}
+
+/** The time zone with which a session begins, or its present one. Undefined for UTC. */
+export async function readPostgresZone(
+  connection: SqlConnection,
+  field: 'reset_val' | 'setting' = 'reset_val',
+): Promise<string | undefined> {
+  return (await connection.query(zoneIn(field))).rows[0]?.[0] ?? undefined;
+}
+
+function columnOf(row: SqlRows[number]): ColumnDesign {
+  const [name, type, isGenerated, sql, isRequired, ...details] = row;
+  const [collation, sequence, members] = details.map((it) => (it ? JSON.parse(it) : undefined));
+  const isCitext = /(^|\.)citext$/.test(String(type));
+  return {
+    name: String(name),
+    type: String(type),
+    default: sql && isGenerated === 'f' ? defaultOf(sql, String(type)) : undefined,
+    generated: isGenerated === 't' ? String(sql) : undefined,
+    isRequired: isRequired === 't',
+    collation: isCitext ? { sql: 'citext', isLoose: true } : collation,
+    sequence,
+    members,
+  };
+}
+
+function checkOf([name, expression, isValid, column]: SqlRows[number]): CheckDesign {
+  const sql = String(expression).replace(/'[^']*'|"[^"]*"|\bVALUE\b/g, (token) =>
+    token === 'VALUE' ? (column ?? token) : token,
+  );
+  const validity = isValid === 't' ? '' : ' not valid';
+  return { name: String(name), sql, isPortable: true, validity };
 }
 
 const CAST = /::[\w ."]+(\([\d,]+\))?[\w ]*(\[\])*$/;
@@ -121,7 +215,13 @@ export const POSTGRES_SYNTAX: DesignSyntax = {
   canAlter: true,
   quote: quoteName,
   constant: quoteText,
-  now: (type) => (type.startsWith('timestamp') ? 'current_timestamp' : undefined),
+  now: (type, zone) => {
+    if (!type.startsWith('timestamp')) return undefined;
+    if (zone === undefined) return 'current_timestamp';
+    // As a text, an offset would count westwards.
+    const kind = FIXED_ZONE.test(zone) ? 'interval ' : '';
+    return `(current_timestamp at time zone ${kind}${quoteText(zone)})`;
+  },
   stamp: (table, column, trigger) => {
     const event = `before update on ${table} for each row`;
     const same = `new.${column} is not distinct from old.${column}`;

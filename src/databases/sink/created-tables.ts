@@ -3,11 +3,12 @@
 import type { Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { sqlStateOf } from '../shared/database-error.ts';
-import { type DesignFacts, type DesignGap, findGaps } from './design-gaps.ts';
+import { findGaps } from './design-gaps.ts';
 import type { SinkDialect } from './dialect.ts';
 import type { IntrospectedSource, Introspection } from './introspect.ts';
 import type { SourceInspector, SourceTable, StoredColumn, TargetTable } from './schema.ts';
 import { NO_DESIGN, type TableDesign } from './table-design.ts';
+import type { DesignFacts, DesignGap } from './table-pair.ts';
 import { wait } from './work.ts';
 
 export interface CreatedTablesOptions {
@@ -22,8 +23,8 @@ const MAX_TRIES = 3;
 export class CreatedTables<Column extends StoredColumn> {
   readonly #dialect: SinkDialect<Column>;
   readonly #options: CreatedTablesOptions;
-  /** Why a statement has failed. It is not tried again. */
-  readonly #failures = new Map<string, string>();
+  /** The statements that have failed. They are not tried again. */
+  readonly #failures = new Set<string>();
   readonly #tries = new Map<string, number>();
 
   constructor(dialect: SinkDialect<Column>, options: CreatedTablesOptions) {
@@ -102,11 +103,13 @@ export class CreatedTables<Column extends StoredColumn> {
     return this.#findGaps(schema.source, pairs).map(([, gap]) => gap);
   }
 
-  /** Says what is missing, and ends with the statement that adds it. */
+  /**
+   * Says what is missing, and ends with the statement that adds it. Why that statement once failed
+   * is only logged, because the reason may be gone by now.
+   */
   explain({ clause, problem, statement }: DesignGap): string {
-    if (statement === undefined) return `${problem}; create the table again with: ${clause?.sql}`;
-    const failure = this.#failures.get(statement);
-    return `${problem}${failure === undefined ? '' : ` (${failure})`}: ${statement}`;
+    if (statement !== undefined) return `${problem}: ${statement}`;
+    return clause ? `${problem}; create the table again with: ${clause.sql}` : problem;
   }
 
   /** Closes the gaps that are certain, and returns true if there were any. */
@@ -132,8 +135,8 @@ export class CreatedTables<Column extends StoredColumn> {
         const reason = signal.aborted ? signal.reason : error;
         if (!(reason instanceof CoxswainError)) throw error;
         if (!this.#isHopeless(statement, reason, signal.aborted)) throw error;
-        this.#failures.set(statement, reason.message);
-        logger.warn({}, `${dialect.label}: ${this.explain(gap)}`);
+        this.#failures.add(statement);
+        logger.warn({}, `${dialect.label}: ${gap.problem} (${reason.message}): ${statement}`);
         signal.throwIfAborted();
       }
     }

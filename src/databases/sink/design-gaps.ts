@@ -1,131 +1,48 @@
 // Finds what a created table lacks of its source's design, and writes the statement for each gap.
 // A gap is certain only if that statement is known to mean the same as the source's definition.
-import { type Converter, chooseConverter } from '../shared/converters.ts';
 import { hashText, list } from '../shared/sql-text.ts';
-import type { DialectName, SourceColumn, SourceTable, TableClause } from './schema.ts';
-import type {
-  ColumnDesign,
-  DesignSyntax,
-  ForeignKeyDesign,
-  IndexDesign,
-  TableDesign,
-} from './table-design.ts';
+import { isZone, zoneConverter } from '../shared/zone-converter.ts';
+import { checkGaps, collationGaps, notNullGaps } from './rule-gaps.ts';
+import type { SourceColumn } from './schema.ts';
+import { sequenceGaps } from './sequence-gaps.ts';
+import type { ForeignKeyDesign, IndexDesign } from './table-design.ts';
+import {
+  beginsWith,
+  CHECK_IT,
+  type ColumnPair,
+  columnsOf,
+  constantsOf,
+  converterOf,
+  type DesignFacts,
+  type DesignGap,
+  hasSameNames,
+  inTarget,
+  isSame,
+  isVerbatim,
+  isWhole,
+  mayMerge,
+  nameFor,
+  pick,
+  type TablePair,
+} from './table-pair.ts';
 
-export interface TablePair {
-  readonly from: SourceTable;
-  /** The `id` of the table in the target, and its quoted name. */
-  readonly id: string;
-  readonly sql: string;
-  readonly source: TableDesign;
-  readonly target: TableDesign;
-}
-
-export interface DesignFacts {
-  readonly syntax: DesignSyntax;
-  readonly sourceDialect: DialectName;
-  readonly pairs: readonly TablePair[];
-  /** Whether rows that the source has deleted may stay in the target, for ever or for a while. */
-  readonly keepsRows: boolean;
-}
-
-export interface DesignGap {
-  /** The name of its finding. */
-  readonly name: string;
-  readonly problem: string;
-  /** Undefined if the table has to be created again, with `clause`. */
-  readonly statement: string | undefined;
-  readonly isCertain: boolean;
-  /** Its part of `create table`: that of a column, or a constraint. */
-  readonly clause?: TableClause;
-}
-
-const MAX_NAME_BYTES = 63;
-
-/** Foreign keys come last, because they need the unique keys of their parents. */
+/** Indexes need the collations of their columns, and foreign keys need those indexes. */
 export function findGaps(facts: DesignFacts): readonly (readonly [TablePair, DesignGap])[] {
   const created = facts.pairs.filter(({ target }) => target.isCreated);
   const each = (find: (pair: TablePair) => readonly DesignGap[]) =>
     created.flatMap((pair) => find(pair).map((gap) => [pair, gap] as const));
   return [
-    ...each((pair) => pair.source.columns.flatMap((column) => columnGaps(facts, pair, column))),
+    ...each((pair) => collationGaps(facts, pair)),
+    ...each((pair) => columnsOf(pair).flatMap((column) => columnGaps(facts, pair, column))),
+    ...each((pair) => sequenceGaps(facts, pair)),
     ...each((pair) => pair.source.indexes.flatMap((index) => indexGap(facts, pair, index) ?? [])),
     ...each((pair) => pair.source.foreignKeys.flatMap((key) => keyGap(facts, pair, key) ?? [])),
+    ...each((pair) => [...notNullGaps(facts, pair), ...checkGaps(facts, pair)]),
   ];
 }
 
-function isSame(one: string, other: string): boolean {
-  return one.toLowerCase() === other.toLowerCase();
-}
-
-function beginsWith(names: readonly string[], start: readonly string[]): boolean {
-  return start.every((name, at) => isSame(name, names[at] ?? ''));
-}
-
-function hasSameNames(one: readonly string[], other: readonly string[]): boolean {
-  return one.length === other.length && one.every((name) => other.some((it) => isSame(name, it)));
-}
-
-/** Undefined if one of the columns is not replicated. */
-function pick({ from }: TablePair, names: readonly string[]): readonly SourceColumn[] | undefined {
-  const columns = names.flatMap(
-    (name) =>
-      from.columns.find((column) => column.name === name) ??
-      from.columns.find((column) => isSame(column.name, name) && column.dialect !== 'postgres') ??
-      [],
-  );
-  return columns.length === names.length ? columns : undefined;
-}
-
-function inTarget({ target }: TablePair, column: SourceColumn): ColumnDesign | undefined {
-  const named = (isMatch: typeof isSame) =>
-    target.columns.find((it) => isMatch(it.name, column.target));
-  return named((one, other) => one === other) ?? named(isSame);
-}
-
-function converterOf({ from }: TablePair, { isKey, name }: SourceColumn): Converter | undefined {
-  const { converter } = chooseConverter(from.mapping, name, isKey) ?? {};
-  return converter === 'asIs' ? undefined : converter;
-}
-
-/** A function or a time zone may give different values the same result. */
-function mayMerge(pair: TablePair, columns: readonly SourceColumn[]): boolean {
-  return columns.some((column) => typeof (converterOf(pair, column) ?? '') !== 'string');
-}
-
-/** Only then does every constraint of the source hold in the target. */
-function isWhole({ keepsRows }: DesignFacts, { from: { mapping } }: TablePair): boolean {
-  const { constants = [], deletedColumn, where } = mapping;
-  return !keepsRows && constants.length === 0 && where === undefined && deletedColumn === undefined;
-}
-
-/** Whether the SQL of the source means the same in the target. */
-function isVerbatim({ sourceDialect, syntax }: DesignFacts, { from, source }: TablePair): boolean {
-  return (
-    sourceDialect === syntax.dialect &&
-    from.columns.length === source.columns.length &&
-    from.columns.every(({ name, target }) => name === target)
-  );
-}
-
-function constantsOf({ from }: TablePair): readonly SourceColumn[] {
-  return from.columns.filter(({ constant }) => constant !== undefined);
-}
-
-/** A name that begins with that of the table, because some names count within the whole schema. */
-function nameFor({ from }: TablePair, part: string): string {
-  const name = `${from.mapping.target.split('.').at(-1)?.replaceAll('"', '')}_${part}`;
-  if (Buffer.byteLength(name) <= MAX_NAME_BYTES) return name;
-  return `${name.replace(/[^ -~]/g, '').slice(0, 46)}_${hashText(name)}`;
-}
-
-function columnGaps(
-  facts: DesignFacts,
-  pair: TablePair,
-  design: ColumnDesign,
-): readonly DesignGap[] {
-  const [column] = pick(pair, [design.name]) ?? [];
-  const stored = column && inTarget(pair, column);
-  if (column === undefined || stored === undefined) return [];
+function columnGaps(facts: DesignFacts, pair: TablePair, both: ColumnPair): readonly DesignGap[] {
+  const { column, design, stored } = both;
   const { syntax } = facts;
   const [table, name] = [pair.sql, syntax.quote(column.target)];
   const subject = `column ${column.target} of ${pair.from.mapping.target}`;
@@ -136,7 +53,7 @@ function columnGaps(
     isCertain: false,
   });
   const gaps: DesignGap[] = [];
-  const missing = stored.default === undefined && defaultGap(facts, pair, column, design, stored);
+  const missing = stored.default === undefined && defaultGap(facts, pair, both);
   if (missing) gaps.push(missing);
   if (design.generated !== undefined && stored.generated === undefined) {
     // SQLite cannot add a stored column.
@@ -166,13 +83,35 @@ function columnGaps(
   return gaps;
 }
 
+const READS_CLOCK = /\b(now|curdate|curtime|sysdate)\(|\b(current_(date|time)|localtime)/i;
+
+/** Whether the default, as it is written, may give another time in the target. */
+function dependsOnZone(
+  { sourceDialect }: DesignFacts,
+  { source, target }: TablePair,
+  { default: given, type }: ColumnPair['design'],
+): boolean {
+  if (given === undefined || /with time zone/.test(type)) return false;
+  // The catalog shows such a constant as a local time.
+  if (sourceDialect === 'mysql' && type.startsWith('timestamp'))
+    return source.zone !== undefined && /^[1-9]/.test(given.value ?? '');
+  const isLocal = READS_CLOCK.test(given.sql) && !/at time zone|timezone\(/i.test(given.sql);
+  return given.value === undefined && isLocal && source.zone !== target.zone;
+}
+
+/** A local time of the source as the target takes it. MariaDB and MySQL take only local times. */
+function instantOf({ syntax }: DesignFacts, value: string, zone = 'UTC'): string {
+  if (syntax.dialect === 'mysql' || !isZone(zone) || /-00\b/.test(value)) return value;
+  const instant = zoneConverter(zone)(value, { type: 'timestamp' });
+  return syntax.dialect === 'sqlite' ? instant.replace('+00:00', '') : instant;
+}
+
 function defaultGap(
   facts: DesignFacts,
   pair: TablePair,
-  column: SourceColumn,
-  { default: given, type }: ColumnDesign,
-  stored: ColumnDesign,
+  { column, design, stored }: ColumnPair,
 ): DesignGap | undefined {
+  const { default: given, type } = design;
   // Sequences have a check of their own.
   if (given === undefined || column.native?.isIdentity) return undefined;
   const { sourceDialect, syntax } = facts;
@@ -180,16 +119,22 @@ function defaultGap(
   // A zero date arrives as null.
   if (isForeign && /^(date|timestamp)/.test(type) && given.value?.startsWith('0000-'))
     return undefined;
-  const isUtc = /with time zone/.test(type);
-  const now = given.isNow ? syntax.now(stored.type, isUtc) : undefined;
-  const translated = given.value === undefined ? now : syntax.constant(given.value, stored.type);
+  const isShifted = dependsOnZone(facts, pair, design);
+  const { zone } = pair.source;
+  const isUtc = /with time zone/.test(type) && !/with time zone/.test(stored.type);
+  const clock = isShifted ? (zone ?? 'UTC') : isUtc ? 'UTC' : undefined;
+  const now = given.isNow ? syntax.now(stored.type, clock) : undefined;
+  const value = isShifted && given.value ? instantOf(facts, given.value, zone) : given.value;
+  const translated = value === undefined ? now : syntax.constant(value, stored.type);
   // In SQLite, a column without a type keeps the type of its default.
   const known = isForeign || sourceDialect !== 'sqlite' ? translated : `(${given.sql})`;
   const sql = known ?? `(${given.sql})`;
   const isTranslated = known !== undefined || isVerbatim(facts, pair);
-  const isCertain = isTranslated && !given.isGarbled && converterOf(pair, column) === undefined;
+  const isCertain =
+    isTranslated && !isShifted && !given.isGarbled && converterOf(pair, column) === undefined;
   const { target } = pair.from.mapping;
-  const advice = isCertain ? '' : '; check what it means in the target';
+  const reason = isShifted ? `, which depends on the source's time zone, ${zone ?? 'UTC'}` : '';
+  const advice = isCertain ? '' : reason + CHECK_IT;
   const name = syntax.quote(column.target);
   // MySQL's `set default` refuses some expressions that `modify` takes.
   const change =
@@ -239,7 +184,7 @@ function indexGap(facts: DesignFacts, pair: TablePair, index: IndexDesign): Desi
   const kind = isUnique ? 'unique ' : index.kind && !isPlain ? `${index.kind} ` : '';
   const definition = isExact || !isPlain ? index.definition : `(${parts})`;
   const quoted = syntax.quote(name);
-  const advice = isTranslated ? '' : '; check what it means in the target';
+  const advice = isTranslated ? '' : CHECK_IT;
   return {
     name: `index:${target}.${index.name}`,
     problem: `table ${target} lacks the ${kind}index ${index.name}${advice}`,
@@ -251,16 +196,28 @@ function indexGap(facts: DesignFacts, pair: TablePair, index: IndexDesign): Desi
   };
 }
 
+/** The quoted name that a table outside the stream probably has in the target. */
+function guessName({ sourceDialect, syntax }: DesignFacts, id: string): string {
+  if (sourceDialect !== 'postgres') return syntax.quote(id);
+  if (syntax.dialect === 'postgres') return id;
+  return syntax.quote(id.replace(/^"(?:[^"]|"")*"\."|"$/g, '').replaceAll('""', '"'));
+}
+
 function keyGap(facts: DesignFacts, pair: TablePair, key: ForeignKeyDesign): DesignGap | undefined {
   const { sourceDialect, syntax } = facts;
   const parent = facts.pairs.find(({ from }) => from.native?.id === key.parent);
   const [own, theirs] = [pick(pair, key.columns), parent && pick(parent, key.parentColumns)];
-  if (parent === undefined || own === undefined || theirs === undefined) return undefined;
+  if (own === undefined || (parent !== undefined && theirs === undefined)) return undefined;
   const namesOf = (table: TablePair, columns: readonly SourceColumn[]) =>
-    [...constantsOf(table), ...columns].map(({ target }) => target);
+    [...(parent ? constantsOf(table) : []), ...columns].map(({ target }) => target);
   const names = namesOf(pair, own);
-  const isPresent = pair.target.foreignKeys.some(
-    (other) => other.parent === parent.id && hasSameNames(other.columns, names),
+  const parentNames = parent && theirs ? namesOf(parent, theirs) : key.parentColumns;
+  const parentSql = parent?.sql ?? guessName(facts, key.parent);
+  // Another stream may have given the parent any name, and added constant columns.
+  const isPresent = pair.target.foreignKeys.some(({ columns, parent: id }) =>
+    parent === undefined
+      ? names.every((name) => columns.some((each) => isSame(each, name)))
+      : id === parent.id && hasSameNames(columns, names),
   );
   if (isPresent) return undefined;
   const [onDelete, onUpdate] = key.actions ?? ['no action', 'no action'];
@@ -269,10 +226,10 @@ function keyGap(facts: DesignFacts, pair: TablePair, key: ForeignKeyDesign): Des
     sourceDialect === syntax.dialect && pair.from.mapping.name === pair.from.mapping.target;
   const name =
     (keepsName && key.name) ||
-    nameFor(pair, `${names.join('_')}_${hashText(parent.id).slice(0, 4)}`);
+    nameFor(pair, `${names.join('_')}_${hashText(parent?.id ?? key.parent).slice(0, 4)}`);
   const sql = [
     `constraint ${syntax.quote(name)} foreign key (${list(names, syntax.quote)})`,
-    ` references ${parent.sql} (${list(namesOf(parent, theirs), syntax.quote)})`,
+    ` references ${parentSql} (${list(parentNames, syntax.quote)})`,
     ` on delete ${onDelete} on update ${onUpdate}`,
     isMysql ? '' : key.deferral,
     syntax.dialect === 'postgres' ? key.validity : '',
@@ -281,14 +238,18 @@ function keyGap(facts: DesignFacts, pair: TablePair, key: ForeignKeyDesign): Des
     key.actions !== undefined &&
     (key.validity === '' || syntax.dialect === 'postgres') &&
     !(isMysql && (key.deferral !== '' || key.actions.includes('set default')));
-  const holds = [pair, parent].every((table) => isWhole(facts, table));
+  const holds =
+    parent !== undefined &&
+    [pair, parent].every((table) => isWhole(facts, table)) &&
+    !mayMerge(parent, theirs ?? []);
+  const other = parent?.from.mapping.target ?? `${parentSql}, which is not part of this stream`;
   const { target } = pair.from.mapping;
-  const advice = isTranslated ? '' : '; check what it means in the target';
+  const advice = isTranslated ? '' : CHECK_IT;
   return {
     name: `foreign-key:${target}.${own.map((column) => column.target).join(',')}`,
-    problem: `table ${target} lacks its foreign key to ${parent.from.mapping.target}${advice}`,
+    problem: `table ${target} lacks its foreign key to ${other}${advice}`,
     statement: syntax.canAlter ? `alter table ${pair.sql} add ${sql}` : undefined,
-    isCertain: isTranslated && holds && !mayMerge(pair, own) && !mayMerge(parent, theirs),
+    isCertain: isTranslated && holds && !mayMerge(pair, own),
     clause: { sql },
   };
 }

@@ -4,6 +4,7 @@ import type { SourceDescription } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { orderTables } from '../shared/order-tables.ts';
 import { hashText } from '../shared/sql-text.ts';
+import { convertedColumn, convertedTable } from './converted-types.ts';
 import type {
   RowWriter,
   SinkDialect,
@@ -78,7 +79,7 @@ export function* introspect<Column extends StoredColumn>(
   const found = known ?? (yield* wait(catalog.readTables(source.tables.map(targetName))));
   const missing = source.tables.filter((_, at) => found[at] === undefined);
   if (missing.length > 0) {
-    throw missingTables(dialect.label, missing, yield* wait(catalog.proposeTables(missing)));
+    throw missingTables(dialect.label, missing, yield* proposeTables(dialect, catalog, missing));
   }
   const matched: TargetTable<Column>[] = [];
   for (const [at, from] of source.tables.entries()) {
@@ -104,6 +105,14 @@ export function* introspect<Column extends StoredColumn>(
   };
 }
 
+function* proposeTables<Column extends StoredColumn>(
+  { syntax }: SinkDialect<Column>,
+  catalog: SinkSession<Column>['catalog'],
+  tables: readonly SourceTable[],
+): SinkWork<readonly string[]> {
+  return yield* wait(catalog.proposeTables(tables.map((it) => convertedTable(it, syntax.dialect))));
+}
+
 export function targetName({ mapping }: SourceTable): string {
   return mapping.target;
 }
@@ -118,7 +127,8 @@ function* match<Column extends StoredColumn>(
   if (missing.length > 0) {
     const otherCase = explainOtherCase(from, stored, { missing, paired });
     if (otherCase !== undefined) throw schemaError(dialect.label, from, otherCase);
-    const statements = yield* wait(catalog.proposeColumns(stored, missing));
+    const columns = missing.map((column) => convertedColumn(column, dialect.syntax.dialect));
+    const statements = yield* wait(catalog.proposeColumns(stored, columns));
     const problem = missing.length === 1 ? 'lacks a column' : 'lacks columns';
     const doubt = 'unless a rename or a drop has yet to run in the source, run this';
     throw schemaError(dialect.label, from, `${problem}; ${doubt}: ${statements.join('; ')}`);
@@ -164,7 +174,7 @@ export function* createTables<Column extends StoredColumn>(
   yield* wait(catalog.lock?.());
   const found = yield* wait(catalog.readTables(tables.map(targetName)));
   const missing = tables.filter((_, at) => found[at] === undefined);
-  const statements = missing.length === 0 ? [] : yield* wait(catalog.proposeTables(missing));
+  const statements = missing.length === 0 ? [] : yield* proposeTables(dialect, catalog, missing);
   for (const statement of statements) {
     try {
       yield* wait(catalog.execute(statement));

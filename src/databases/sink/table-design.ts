@@ -17,6 +17,40 @@ export interface ColumnDefault {
   readonly isGarbled?: boolean;
 }
 
+export interface CollationDesign {
+  /** What follows `collate`. */
+  readonly sql: string;
+  /** Whether it takes different texts for equal, such as 'a' and 'A'. */
+  readonly isLoose: boolean;
+  /** What another database of this kind has to run first; undefined if it cannot be given it. */
+  readonly setup?: string | undefined;
+}
+
+/** A sequence of PostgreSQL. */
+export interface SequenceDesign {
+  readonly name: string;
+  /** Quoted, with its schema. */
+  readonly sql: string;
+  /** The statement that creates its schema, if the target may lack that. */
+  readonly setup: string;
+  readonly step: string;
+  /** The clauses of `create sequence`. */
+  readonly options: string;
+  /** Whether it belongs to this column, and whether other columns use it too. */
+  readonly isOwned: boolean;
+  readonly isShared: boolean;
+}
+
+export interface CheckDesign {
+  readonly name: string;
+  /** The expression, in the dialect of its table. */
+  readonly sql: string;
+  /** Whether another database of this kind reads `sql` in the same way. */
+  readonly isPortable: boolean;
+  /** The clause for a check that is `not valid`. */
+  readonly validity?: string;
+}
+
 export interface ColumnDesign {
   readonly name: string;
   readonly type: string;
@@ -27,6 +61,13 @@ export interface ColumnDesign {
   readonly attributes?: string;
   /** Whether each update sets it to the present time. */
   readonly isStamped?: boolean;
+  /** Whether it is `not null`. */
+  readonly isRequired?: boolean;
+  /** Undefined for the default of PostgreSQL or SQLite. */
+  readonly collation?: CollationDesign | undefined;
+  /** The values of an enum. */
+  readonly members?: readonly string[] | undefined;
+  readonly sequence?: SequenceDesign | undefined;
 }
 
 export interface IndexDesign {
@@ -64,6 +105,9 @@ export interface TableDesign {
   /** With that of the primary key. */
   readonly indexes: readonly IndexDesign[];
   readonly foreignKeys: readonly ForeignKeyDesign[];
+  readonly checks: readonly CheckDesign[];
+  /** The time zone in which its defaults read the clock. Undefined for UTC. */
+  readonly zone?: string | undefined;
 }
 
 export const NO_DESIGN: TableDesign = {
@@ -71,6 +115,7 @@ export const NO_DESIGN: TableDesign = {
   columns: [],
   indexes: [],
   foreignKeys: [],
+  checks: [],
 };
 
 /** How a target writes the parts of a design. Tables and columns are passed quoted. */
@@ -80,13 +125,19 @@ export interface DesignSyntax {
   readonly canAlter: boolean;
   quote(name: string): string;
   constant(value: string, type: string): string;
-  /** The present time, for a column of this type; undefined if that type has no such default. */
-  now(type: string, isUtc: boolean): string | undefined;
+  /**
+   * The present time in `zone`, or else in that of the session, for a column of this type.
+   * Undefined if that type has no such default.
+   */
+  now(type: string, zone: string | undefined): string | undefined;
   /** The length to which an index must limit a column of this type, if any. */
   prefixLength?(type: string, columns: number): number | undefined;
   /** The statements that make each update set the column to the present time. */
   stamp(table: string, column: string, trigger: string, key: readonly string[]): string;
 }
+
+/** A time zone such as `+02:00`. */
+export const FIXED_ZONE: RegExp = /^[+-]\d\d:\d\d$/;
 
 const NUMBER = /^-?\d+(\.\d+)?(e[-+]?\d+)?$/i;
 const TEXT = /^'((?:[^']|'')*)'$/s;

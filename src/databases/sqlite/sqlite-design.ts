@@ -1,9 +1,12 @@
 // The defaults, indexes and foreign keys of a table in SQLite.
-import { list, quoteName } from '../shared/sql-text.ts';
+import { hashText, list, quoteName } from '../shared/sql-text.ts';
 import {
+  type CheckDesign,
+  type CollationDesign,
   type ColumnDefault,
   CREATED_MARK,
   type DesignSyntax,
+  FIXED_ZONE,
   type ForeignKeyDesign,
   type IndexDesign,
   readLiteral,
@@ -13,8 +16,8 @@ import type { SqliteConnection } from './from-sqlite.ts';
 import { quoteSqliteText } from './sqlite-triggers.ts';
 
 const TABLE = "select sql as c0 from sqlite_schema where type = 'table' and name = ?";
-const COLUMNS = `select name as c0, type as c1, dflt_value as c2, hidden as c3, pk as c4
-  from pragma_table_xinfo(?) order by cid`;
+const COLUMNS = `select name as c0, type as c1, dflt_value as c2, hidden as c3, pk as c4,
+  "notnull" as c5 from pragma_table_xinfo(?) order by cid`;
 const INDEXES = `select i.name as c0, i."unique" as c1, i.partial as c2, m.sql as c3
   from pragma_index_list(?) i left join sqlite_schema m on m.type = 'index' and m.name = i.name
   order by i.name`;
@@ -40,19 +43,25 @@ export function readSqliteDesign(connection: SqliteConnection, id: string): Tabl
   const columns = connection.select(COLUMNS, [id]);
   const parts = splitDefinitions(sql);
   const key = columns.filter((row) => row[4] !== 0n).map(([name]) => String(name));
-  const indexes = connection.select(INDEXES, [id]).map((row) => indexOf(connection, row));
+  const collations = new Map(columns.map(([name], at) => [name, collationIn(parts[at] ?? '')]));
+  const indexes = connection
+    .select(INDEXES, [id])
+    .map((row) => indexOf(connection, row, collations));
   // A key that is the row's own number has no index.
   const own = { name: 'PRIMARY', columns: key, isUnique: true, isPlain: true, definition: '' };
   return {
     isCreated: sql.includes(`/* ${CREATED_MARK} */`),
-    columns: columns.map(([name, type, given, hidden], at) => ({
+    columns: columns.map(([name, type, given, hidden, , isRequired], at) => ({
       name: String(name),
       type: String(type),
       default: given === null ? undefined : defaultOf(String(given)),
       generated: hidden === 0n ? undefined : expressionIn(parts[at] ?? ''),
+      isRequired: isRequired === 1n,
+      collation: collations.get(name),
     })),
     indexes: key.length === 1 ? [...indexes, own] : indexes,
     foreignKeys: readForeignKeys(connection, id, parts),
+    checks: parts.flatMap((part) => checksIn(part, [...collations.keys()].map(String))),
   };
 }
 
@@ -72,6 +81,48 @@ function expressionIn(definition: string): string {
   return splitDefinitions(definition.slice(blank(definition).search(/\bas\s*\(/i)))[0] ?? '';
 }
 
+const NAME = /^\s*(?:"((?:[^"]|"")*)"|['`[](.*?)['`\]]|([^\s(),]+))/s;
+
+function nameAt(sql: string, start: number): string {
+  const [, quoted, other, bare] = NAME.exec(sql.slice(start)) ?? [];
+  return quoted?.replaceAll('""', '"') ?? other ?? bare ?? '';
+}
+
+/** The last `collate` outside all parentheses counts. */
+function collationIn(definition: string): CollationDesign | undefined {
+  let [depth, sql] = [0, 'BINARY'];
+  for (const { 0: word, index } of blank(definition).matchAll(/[()]|\bcollate\b/gi)) {
+    if (word.length === 1) depth += word === '(' ? 1 : -1;
+    else if (depth === 0) sql = nameAt(definition, index + word.length).toUpperCase();
+  }
+  if (sql === 'BINARY') return undefined;
+  // Any other collation is a function of the application.
+  return { sql, isLoose: true, setup: /^(NOCASE|RTRIM)$/.test(sql) ? '' : undefined };
+}
+
+/** The words before a parenthesis that every build of SQLite knows. */
+const BUILT_IN = new Set(
+  `abs and between case cast coalesce date datetime else glob hex ifnull iif in instr is json_type
+  json_valid julianday length like lower ltrim max min not nullif or replace round rtrim strftime
+  substr then time trim typeof upper when`.split(/\s+/),
+);
+
+function checksIn(definition: string, columns: readonly string[]): readonly CheckDesign[] {
+  const matches = blank(definition).matchAll(/(\bconstraint\b\s*\S*\s*)?\bcheck\s*\(/gi);
+  return [...matches].map(({ 0: lead, 1: named, index }) => {
+    const sql = splitDefinitions(definition.slice(index + lead.length - 1))[0] ?? '';
+    const words = blank(sql).toLowerCase();
+    // A function of the application, the table's own name, or a text in double quotes would make
+    // `create table` fail.
+    const isPortable =
+      (words.match(/\w+(?=\s*\()/g) ?? []).every((word) => BUILT_IN.has(word)) &&
+      !/(?<!\d)\.(?!\d)|\b(regexp|match|collate)\b/.test(words) &&
+      (sql.match(QUOTED) ?? []).every((it) => it[0] !== '"' || columns.includes(nameAt(it, 0)));
+    const name = named ? nameAt(definition, index + 'constraint'.length) : undefined;
+    return { name: name ?? `check_${hashText(sql).slice(0, 8)}`, sql, isPortable };
+  });
+}
+
 function defaultOf(sql: string): ColumnDefault | undefined {
   if (/^null$/i.test(sql)) return undefined;
   // SQLite takes a name for a text here.
@@ -85,6 +136,7 @@ function defaultOf(sql: string): ColumnDefault | undefined {
 function indexOf(
   connection: SqliteConnection,
   [name, isUnique, isPartial, sql]: readonly unknown[],
+  collations: ReadonlyMap<unknown, CollationDesign | undefined>,
 ): IndexDesign {
   const columns = connection.select(INDEX_COLUMNS, [String(name)]);
   const parts = list(
@@ -96,7 +148,10 @@ function indexOf(
     columns: columns.flatMap(([column]) => (column === null ? [] : String(column))),
     isUnique: isUnique === 1n,
     isPlain:
-      isPartial === 0n && columns.every(([column, how]) => column !== null && how === 'BINARY'),
+      isPartial === 0n &&
+      columns.every(
+        ([column, how]) => column !== null && how === (collations.get(column)?.sql ?? 'BINARY'),
+      ),
     definition: typeof sql === 'string' ? sql.slice(blank(sql).indexOf('(')) : `(${parts})`,
   };
 }
@@ -139,7 +194,11 @@ export const SQLITE_SYNTAX: DesignSyntax = {
   quote: quoteName,
   // The column's affinity turns the text of a number into that number, as for any other value.
   constant: quoteSqliteText,
-  now: () => 'current_timestamp',
+  // SQLite knows no zone by its name, only that of its process.
+  now: (_, zone = 'UTC') =>
+    zone === 'UTC'
+      ? 'current_timestamp'
+      : `(datetime('now', '${FIXED_ZONE.test(zone) ? zone : 'localtime'}'))`,
   stamp: (table, column, trigger, key) => {
     const row = list(key, (name) => `${name} = new.${name}`, ' and ');
     const update = `update ${table} set ${column} = current_timestamp where ${row}`;

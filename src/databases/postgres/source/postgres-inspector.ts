@@ -1,7 +1,7 @@
 // Reads from a source in PostgreSQL what a sink needs to know about it.
 import type { SqlConnection, SqlDatabase } from '../../shared/sql-database.ts';
 import { BEGIN_READING, SCHEMA } from '../../shared/sql-text.ts';
-import { inTransaction } from '../../shared/transaction.ts';
+import { inTransaction, withConnection } from '../../shared/transaction.ts';
 import type {
   NativeTable,
   SourceCatalog,
@@ -10,14 +10,14 @@ import type {
 } from '../../sink/schema.ts';
 import type { TableDesign } from '../../sink/table-design.ts';
 import { withoutSearchPath } from '../catalog.ts';
-import { readPostgresDesign } from '../postgres-design.ts';
+import { readPostgresDesign, readPostgresZone } from '../postgres-design.ts';
 import { tryQuery } from '../target/postgres-attempt.ts';
 import { READ_IDENTITY, readPostgresTables } from '../target/postgres-schema.ts';
 import { cursorRows, PostgresStreams } from '../target/postgres-streams.ts';
 
 /**
  * For each of the types $1, the types that it is made of, the innermost first. Those below the
- * number 16384 are built in. Domains lose their checks, which may call functions of the source.
+ * number 16384 are built in. The checks of a domain may call functions, so they come later.
  */
 const DEFINITIONS = `
   with recursive used as (
@@ -60,23 +60,21 @@ const FIND_BROKEN = `
         join pg_attribute p on p.attrelid = k.confrelid and p.attnum = x.other) end
   from pg_constraint k where k.conrelid = $1::regclass and k.conname = $2`;
 
-/** It has no row for UTC. A zone such as that of London equals UTC in one season. */
-const ZONE = `
-  select reset_val from pg_settings, (values (now()), (now() + interval '6 months')) seasons (t)
-  where name = 'TimeZone' and t at time zone reset_val <> t at time zone 'UTC'`;
-
 export function postgresInspector(database: SqlDatabase): SourceInspector {
   return {
     readCatalog: (tables, signal) =>
       inTransaction(database, BEGIN_READING, signal, (connection) =>
         readCatalog(connection, database.label, tables),
       ),
-    readDesigns: (ids, signal) =>
-      inTransaction(database, BEGIN_READING, signal, async (connection) => {
+    readDesigns: async (ids, signal) => {
+      // A pool may set a zone for its sessions, which the settings of the transaction would hide.
+      const zone = await withConnection(database, signal, (it) => readPostgresZone(it, 'setting'));
+      return inTransaction(database, BEGIN_READING, signal, async (connection) => {
         const designs: TableDesign[] = [];
         for (const id of ids) designs.push(await readPostgresDesign(connection, id));
-        return designs;
-      }),
+        return designs.map((design) => ({ ...design, zone: zone ?? design.zone }));
+      });
+    },
     isBroken: (table, constraint, signal) =>
       inTransaction(database, BEGIN_READING, signal, async (connection) => {
         const text = (await connection.query(FIND_BROKEN, [table, constraint])).rows[0]?.[0];
@@ -107,7 +105,7 @@ async function readCatalog(
     tables.set(name, { ...table, columns: new Map(columns) });
   }
   const identity = String((await connection.query(READ_IDENTITY)).rows[0]?.[0]);
-  const zone = (await connection.query(ZONE)).rows[0]?.[0] ?? undefined;
+  const zone = await readPostgresZone(connection);
   // A role that only reads the source may have no right on this table.
   const cursors = (await new PostgresStreams(connection).isInstalled())
     ? await tryQuery(connection, `select stream, progress from ${SCHEMA}.cursor`)

@@ -1,0 +1,186 @@
+// The gaps in how a created table compares and refuses values: collations, `not null` and checks.
+import { list } from '../shared/sql-text.ts';
+import type { CheckDesign, ColumnDesign } from './table-design.ts';
+import {
+  CHECK_IT,
+  type ColumnPair,
+  columnsOf,
+  converterOf,
+  type DesignFacts,
+  type DesignGap,
+  isSame,
+  isVerbatim,
+  nameFor,
+  pick,
+  type TablePair,
+} from './table-pair.ts';
+
+/** In MariaDB and MySQL, a column loses whatever `modify` does not repeat. */
+function modify(name: string, stored: ColumnDesign, attributes = ''): string {
+  return `modify ${name} ${attributes}${stored.default ? ` default (${stored.default.sql})` : ''}`;
+}
+
+/** Within PostgreSQL or SQLite, a column gets the collation of its source. */
+function sameCollationGap(
+  { sourceDialect, syntax }: DesignFacts,
+  pair: TablePair,
+  { column, design: { collation, type }, stored }: ColumnPair,
+): DesignGap | undefined {
+  if (collation?.setup === undefined || sourceDialect !== syntax.dialect) return undefined;
+  // SQLite's key already has the collation of its index.
+  if (syntax.canAlter ? type !== stored.type : column.isKey) return undefined;
+  const { target } = pair.from.mapping;
+  const sql = `collate ${collation.sql}`;
+  const change = `alter column ${syntax.quote(column.target)} type ${type} ${sql}`;
+  return {
+    name: `collation:${target}.${column.target}`,
+    problem: `column ${column.target} of ${target} lacks its collation`,
+    statement: syntax.canAlter ? `${collation.setup}alter table ${pair.sql} ${change}` : undefined,
+    isCertain: typeof converterOf(pair, column) !== 'function',
+    clause: { column: column.target, sql },
+  };
+}
+
+export function collationGaps(facts: DesignFacts, pair: TablePair): readonly DesignGap[] {
+  const { sourceDialect, syntax } = facts;
+  const gaps: DesignGap[] = [];
+  const strict: ColumnPair[] = [];
+  const indexed = new Set(pair.source.indexes.flatMap(({ columns }) => columns));
+  for (const each of columnsOf(pair)) {
+    const { design, stored } = each;
+    if (design.collation?.sql === stored.collation?.sql) continue;
+    const gap = sameCollationGap(facts, pair, each);
+    // Nearly all text ignores case in MariaDB and MySQL, whether or not the application needs that.
+    const isMeant = sourceDialect !== 'mysql' || indexed.has(design.name);
+    const isLost = design.collation?.isLoose && !stored.collation?.isLoose;
+    const isText = syntax.dialect === 'sqlite' || /char|text/.test(stored.type);
+    if (gap !== undefined) gaps.push(gap);
+    else if (isLost && isMeant && isText) strict.push(each);
+  }
+  return strict.length === 0 ? gaps : [...gaps, ignoreCaseGap(facts, pair, strict)];
+}
+
+const CREATE_COLLATION =
+  'create collation if not exists ignore_case ' +
+  "(provider = icu, locale = 'und-u-ks-level2', deterministic = false); ";
+
+/** No two kinds of database agree on which texts are equal, so this is never certain. */
+function ignoreCaseGap(
+  { syntax }: DesignFacts,
+  pair: TablePair,
+  columns: readonly ColumnPair[],
+): DesignGap {
+  const { target } = pair.from.mapping;
+  const isPostgres = syntax.dialect === 'postgres';
+  const changes = list(columns, ({ stored }) => {
+    const name = syntax.quote(stored.name);
+    if (isPostgres) return `alter column ${name} type ${stored.type} collate ignore_case`;
+    if (!syntax.canAlter) return `${name} ${stored.type} collate nocase`;
+    const attributes = `${stored.type} collate utf8mb4_unicode_ci`;
+    return modify(name, stored, `${attributes}${stored.isRequired ? ' not' : ''} null`);
+  });
+  const names = list(columns, ({ stored }) => stored.name);
+  const limit = isPostgres ? ' (before PostgreSQL 18, LIKE then fails on these columns)' : '';
+  const fact = `table ${target} distinguishes 'a' from 'A' in ${names}, but its source does not`;
+  const setup = isPostgres ? CREATE_COLLATION : '';
+  return {
+    name: `collation:${target}`,
+    problem: `${fact}; if the application relies on that${limit}`,
+    statement: syntax.canAlter ? `${setup}alter table ${pair.sql} ${changes}` : undefined,
+    isCertain: false,
+    clause: { sql: changes },
+  };
+}
+
+/** A created column allows null if the source may send it, as it does for a zero date. */
+export function notNullGaps({ syntax }: DesignFacts, pair: TablePair): readonly DesignGap[] {
+  const columns = columnsOf(pair).filter(
+    ({ column, design, stored }) =>
+      design.isRequired && !stored.isRequired && !column.isKey && stored.generated === undefined,
+  );
+  if (columns.length === 0) return [];
+  const changes = list(columns, ({ stored }) => {
+    const name = syntax.quote(stored.name);
+    if (!syntax.canAlter) return `${name} ${stored.type} not null`;
+    if (stored.attributes === undefined) return `alter column ${name} set not null`;
+    return modify(name, stored, stored.attributes.replace(/ null$/, ' not null'));
+  });
+  const { target } = pair.from.mapping;
+  const names = list(columns, ({ stored }) => stored.name);
+  const fact = `table ${target} allows null in ${names}, but its source does not`;
+  return [
+    {
+      name: `not-null:${target}`,
+      problem: `${fact}; unless zero dates arrive there as null`,
+      statement: syntax.canAlter ? `alter table ${pair.sql} ${changes}` : undefined,
+      isCertain: false,
+      clause: { sql: changes },
+    },
+  ];
+}
+
+const TOKEN = /'(?:[^']|'')*'|"(?:[^"]|"")*"|`(?:[^`]|``)*`|[\p{L}_][\p{L}\d_$]*(?![\w(])/gu;
+const CAST =
+  /('(?:[^']|'')*')|::(character varying|double precision|\w+( with(out)? time zone)?)(\[\])?/g;
+
+/** Rewrites the names in an expression, and the most common forms that only one dialect has. */
+function translate({ sourceDialect, syntax }: DesignFacts, pair: TablePair, sql: string): string {
+  const isForeign = sourceDialect !== syntax.dialect;
+  const plain =
+    isForeign && sourceDialect === 'postgres'
+      ? sql
+          .replace(CAST, '$1')
+          .replace(/= ANY \((?:\(ARRAY\[(.*?)\]\)|ARRAY\[(.*?)\])\)/g, 'in ($1$2)')
+      : sql;
+  const named = plain.replace(TOKEN, (token) => {
+    const [column] = pick(pair, [token.replace(/^["`](.*)["`]$/s, '$1')]) ?? [];
+    return column === undefined ? token : syntax.quote(column.target);
+  });
+  if (!isForeign || syntax.dialect !== 'postgres') return named;
+  return named.replace(/^json_valid\(("[^"]+")\)$/i, '$1 is null or $1::json is not null');
+}
+
+/** An enum that has become text needs a check for its members. */
+function memberChecks({ syntax }: DesignFacts, pair: TablePair): readonly CheckDesign[] {
+  return columnsOf(pair).flatMap(({ column, design: { members }, stored }) => {
+    if (!members?.length || stored.members !== undefined) return [];
+    const values = list(members, (member) => syntax.constant(member, ''));
+    const sql = `${syntax.quote(column.target)} in (${values})`;
+    return [{ name: `${column.target}_enum`, sql, isPortable: false }];
+  });
+}
+
+export function checkGaps(facts: DesignFacts, pair: TablePair): readonly DesignGap[] {
+  const { sourceDialect, syntax } = facts;
+  const { from, source } = pair;
+  const { target } = from.mapping;
+  const isExact =
+    isVerbatim(facts, pair) && from.columns.every((it) => converterOf(pair, it) === undefined);
+  const leftOut = source.columns.filter(({ name }) => pick(pair, [name]) === undefined);
+  const isReplicated = ({ sql }: CheckDesign) =>
+    !sql
+      .match(TOKEN)
+      ?.some((token) => leftOut.some(({ name }) => isSame(name, token.replace(/["`]/g, ''))));
+  const checks = source.checks
+    .filter(isReplicated)
+    .map((check) => (isExact ? check : { ...check, sql: translate(facts, pair, check.sql) }));
+  return [...checks, ...memberChecks(facts, pair)].flatMap((check) => {
+    // In MySQL, the name of a check counts within the whole database.
+    const keepsName = syntax.dialect !== 'mysql' || check.name.startsWith(`${target}_`);
+    const name = keepsName ? check.name : nameFor(pair, check.name);
+    if (pair.target.checks.some((it) => isSame(it.name, name) || it.sql === check.sql)) return [];
+    const validity = sourceDialect === syntax.dialect ? (check.validity ?? '') : '';
+    const sql = `constraint ${syntax.quote(name)} check (${check.sql})${validity}`;
+    const isCertain = isExact && check.isPortable && !check.validity;
+    const doubt = check.validity
+      ? ', which old rows may break; accept this, and run after the cutover'
+      : CHECK_IT;
+    return {
+      name: `check:${target}.${check.name}`,
+      problem: `table ${target} lacks the check ${check.name}${isCertain ? '' : doubt}`,
+      statement: syntax.canAlter ? `alter table ${pair.sql} add ${sql}` : undefined,
+      isCertain,
+      clause: { sql },
+    };
+  });
+}
