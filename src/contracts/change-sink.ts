@@ -40,6 +40,8 @@ export interface Batch {
 export interface Cascade {
   readonly parent: string;
   readonly child: string;
+  /** True if it refers to other columns than the key, whose values may pass to another parent. */
+  readonly isByValue?: boolean | undefined;
   /** The keys of up to `limit` rows that would be deleted with the parents that have these keys. */
   readChildren(
     parents: readonly Row[],

@@ -39,6 +39,36 @@ describe.skipIf(server === undefined)('a cascade in the target', () => {
     expect(sync.status()).toMatchObject({ errorCount: 0, rejected: 0 });
   });
 
+  test.each(['cascade', 'set null'])(
+    'does not %s the children of a unique value that has moved to another key',
+    async (action) => {
+      const name = action.replace(' ', '_');
+      const named = (text: string) => text.replaceAll('@', `${name}_`);
+      await pair.both(
+        named(`create table @country (id int primary key, code text unique);
+        create table @city (id int primary key,
+          code text references @country (code) on update cascade on delete ${action});
+        create table @street (id int primary key, city int references @city on delete cascade);
+        create table @shop (id int primary key, country int references @country on update cascade)`),
+      );
+      await pair.from.query(
+        named(`insert into @country values (1, 'de'), (3, 'fr');
+        insert into @city values (1, 'de'), (2, 'fr'); insert into @street values (1, 1), (2, 2);
+        insert into @shop values (1, 1)`),
+      );
+      const tables = ['@country', '@city', '@street', '@shop'].map(named);
+      const sync = await pair.sync(tables, { ...ASKED, writeAs: 'origin' });
+      await sync.caughtUp();
+      // The shop delays the delete of the old key. By then, the second city refers to it too.
+      await pair.from.query(
+        named("update @country set id = 2 where id = 1; update @city set code = 'de' where id = 2"),
+      );
+      await sync.caughtUp();
+      for (const table of tables) await pair.same(`select * from ${table} order by id`);
+      expect(await pair.same(named('select * from @street order by id'))).toHaveLength(2);
+    },
+  );
+
   test('does not take a branch that has moved, in a table that refers to itself', async () => {
     await pair.both(
       'create table tree (id int primary key, up int references tree on delete cascade)',

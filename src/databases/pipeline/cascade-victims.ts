@@ -26,11 +26,12 @@ export async function findVictims(
   batch: { readonly changes: readonly Change[] } & PackedBatch,
   signal: AbortSignal,
 ): Promise<CascadeVictims> {
-  const deletes = (batch.packed ?? []).filter(({ type }) => type === 'delete');
-  const changes = [...batch.changes, ...deletes.flatMap((each) => unpackChanges(each.names, each))];
-  const deleted = changes.flatMap((change) => (change.type === 'delete' ? [change] : []));
-  const truncated = changes.filter(({ type }) => type === 'truncate').map(({ table }) => table);
-  const reached = await readReached(cascades, deleted, signal);
+  const deleted = keysOf(batch, 'delete');
+  const truncated = batch.changes.flatMap(({ table, type }) => (type === 'truncate' ? table : []));
+  const exposed = exposedTables(cascades, [...new Set(deleted.map(({ table }) => table))]);
+  const written = exposed.length === 0 ? [] : keysOf(batch, 'put');
+  const doomed = deleted.concat(written.filter(({ table }) => exposed.includes(table)));
+  const reached = await readReached(cascades, doomed, signal);
   const unseen = reached === undefined ? deleted.map(({ table }) => table) : [];
   const tables = tablesBelow(cascades, [...truncated, ...unseen]);
   const puts: Change[] = [];
@@ -40,6 +41,30 @@ export async function findVictims(
   }
   // All rows of a table that the source has truncated are on their way.
   return { puts, tables: tables.filter((table) => !truncated.includes(table)) };
+}
+
+function keysOf(
+  { changes, packed = [] }: { readonly changes: readonly Change[] } & PackedBatch,
+  type: 'put' | 'delete',
+): readonly RowKey[] {
+  const own = packed.filter((each) => each.type === type);
+  return changes
+    .concat(own.flatMap((each) => unpackChanges(each.names, each)))
+    .flatMap((change) => (change.type !== 'truncate' && change.type === type ? [change] : []));
+}
+
+/**
+ * The tables whose rows may come to refer to a parent just before that parent is deleted: its
+ * unique value has passed to another row in the source.
+ */
+function exposedTables(
+  cascades: readonly Cascade[],
+  deleted: readonly string[],
+): readonly string[] {
+  const parents = [...deleted, ...tablesBelow(cascades, deleted)];
+  return cascades.flatMap(({ child, isByValue, parent }) =>
+    isByValue && parents.includes(parent) ? child : [],
+  );
 }
 
 /**

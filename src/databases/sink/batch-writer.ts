@@ -2,7 +2,7 @@
 // is equal to that of the source, or is listed as rejected.
 import type { Row } from '../../contracts/index.ts';
 import { keyText } from '../shared/steps.ts';
-import { Attempts, regroup } from './attempts.ts';
+import { Attempts, isWaiting, regroup } from './attempts.ts';
 import type {
   RowRefusal,
   SinkDialect,
@@ -11,7 +11,7 @@ import type {
   TableStep,
   WriteFault,
 } from './dialect.ts';
-import { salvage } from './salvage.ts';
+import { type CarefulWriteContext, salvage } from './salvage.ts';
 import { mayBeNull, type StoredColumn, type TargetTable, type WriteMode } from './schema.ts';
 import { type SinkWork, wait } from './work.ts';
 import { runningTriggers } from './write-mode.ts';
@@ -69,7 +69,7 @@ export function* writeSteps<Column extends StoredColumn>(
     const budget = MIN_RETRIES + RETRIES_PER_ROW * count;
     const attempts = new Attempts(writer, (error) => dialect.blame(error), budget);
     const context = { attempts, mode, links: mode === 'origin' ? links : [] };
-    const refused = yield* salvage(context, fitting);
+    const refused = yield* outlastCascades(dialect, context, fitting);
     // A refused statement may have had nothing to do, such as deleting a key that cannot exist.
     const open = new Set<Row>();
     for (const step of regroup(refused)) {
@@ -88,6 +88,44 @@ export function* writeSteps<Column extends StoredColumn>(
     refusals = refusals.concat(changed.map((row) => ({ table, type, row, fault })));
   }
   return refusals;
+}
+
+const MAX_REWRITES = 3;
+const UNDONE: WriteFault = {
+  kind: 'reference',
+  code: '23503',
+  message: 'a cascade of a foreign key has changed or deleted the row after it was written',
+};
+
+/**
+ * `salvage` may delete or change a parent after it has written the children, and the cascade then
+ * undoes those writes. So the children are compared afterwards, and written again.
+ */
+function* outlastCascades<Column extends StoredColumn>(
+  dialect: SinkDialect<Column>,
+  context: CarefulWriteContext<Column>,
+  steps: readonly TableStep<Column>[],
+): SinkWork<readonly RowRefusal<Column>[]> {
+  const { attempts, links, mode } = context;
+  const touched = new Set(steps.map(({ table }) => table));
+  const children = new Set(
+    links.flatMap(({ child, parent }) => (touched.has(parent) ? child : [])),
+  );
+  const exposed = steps.filter(({ table, type }) => type === 'put' && children.has(table));
+  let refusals = yield* salvage(context, steps);
+  for (let rewrites = 0; ; rewrites++) {
+    const undone: RowRefusal<Column>[] = [];
+    for (const step of exposed) {
+      const { table, type } = step;
+      // Such rows may differ after every write. The caller lists them if they still do.
+      if (rewrites > 0 && needsReadBack(dialect, table, mode)) continue;
+      const rows = yield* wait(attempts.writer.findDifferent(without(step, rowsOf(refusals))));
+      for (const row of rows) undone.push({ table, type, row, fault: UNDONE });
+    }
+    if (undone.length === 0 || rewrites === MAX_REWRITES) return refusals.concat(undone);
+    const left = yield* salvage(context, regroup(undone.concat(refusals.filter(isWaiting))));
+    refusals = refusals.filter((each) => !isWaiting(each)).concat(left);
+  }
 }
 
 const NULL_KEY = 'the key of the row contains null, so it does not identify the row';

@@ -141,6 +141,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     return (links ?? []).map((link) => ({
       parent: link.parent.name,
       child: link.child.name,
+      isByValue: link.parent.key.some(({ name }) => !link.foreignKey.parentColumns.includes(name)),
       readChildren: (keys, limit, signal) =>
         this.#dialect.transact('read', signal, function* ({ rows }) {
           return (
