@@ -103,7 +103,7 @@ export interface SyncTablesOptions {
   /**
    * What becomes of rows that only the target has when a table is copied: `sweep` deletes them,
    * `keep` leaves them. Default: they are deleted, but a table that is new to the stream is refused
-   * unless it is empty.
+   * unless it is empty, and so is one whose last start had `keep`.
    */
   readonly deletes?: 'sweep' | 'keep' | undefined;
   /**

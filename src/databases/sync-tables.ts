@@ -1,10 +1,17 @@
 // The entry to this folder: builds a source, a sink and the pipeline between them.
 
-import type { ChangeSink, ChangeSource, Clock, Logger } from '../contracts/index.ts';
+import type {
+  ChangeSink,
+  ChangeSource,
+  Clock,
+  Logger,
+  SuspendedTable,
+} from '../contracts/index.ts';
 import { guardLogger, systemClock } from '../host/index.ts';
 import { checkArgument, checkOptions } from '../lib/check-arguments.ts';
 import { createSink, takesCopiedRows } from './create-sink.ts';
 import { createSource } from './create-source.ts';
+import { KvSink } from './kv/kv-sink.ts';
 import { BinlogSource } from './mysql/binlog/binlog-source.ts';
 import { BinlogProbe, MysqlProbe } from './mysql/mysql-probe.ts';
 import { MysqlSource } from './mysql/mysql-source.ts';
@@ -67,6 +74,8 @@ interface StreamEnds extends TableSelection {
   readonly sink: ChangeSink;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** See `OpenParts`. */
+  readonly findNarrowed?: () => readonly SuspendedTable[];
 }
 
 export interface AssembledStream {
@@ -77,7 +86,7 @@ export interface AssembledStream {
 /** Checks both ends, and builds the pipeline between them without starting it. */
 export async function assembleStream(
   options: SyncTablesOptions,
-  { all, clock, logger, sink, source, tables }: StreamEnds,
+  { all, clock, findNarrowed, logger, sink, source, tables }: StreamEnds,
 ): Promise<AssembledStream> {
   const isMysql = isMysqlDatabase(options.from);
   const { signal } = new AbortController();
@@ -116,8 +125,10 @@ export async function assembleStream(
     pace: new CopyPace(clock, options),
     firstPhase: isSwept ? 'sweep' : 'rows',
     onLost,
+    findNarrowed,
     finisher: sink instanceof SqlSink ? sink : undefined,
     needsEmptySink: options.deletes === undefined && !(sink instanceof SqlSink),
+    keeper: sink instanceof KvSink ? sink : undefined,
     // A replaced stream that comes back needs a copy with a sweep.
     replaceStreams:
       isSwept && onLost !== 'stop' && source instanceof MysqlSource && sink instanceof SqlSink

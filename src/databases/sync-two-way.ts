@@ -141,7 +141,8 @@ async function assembleDirection(
   });
   // Versions decide each row, so a copy from a restored database takes nothing back.
   const stream = { ...shared, from, to, name: TWO_WAY_PREFIX + name, onLost: 'resync' as const };
-  const assembled = await assembleStream(stream, { source, sink, tables, clock, logger });
+  const ends = { source, sink, tables, clock, logger, findNarrowed: () => source.narrowed };
+  const assembled = await assembleStream(stream, ends);
   const alter = source.alter.bind(source);
   return { ...assembled, source, database: from, tables: source.described, alter };
 }

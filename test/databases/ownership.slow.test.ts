@@ -33,6 +33,7 @@ const ids = (place: Place, name = 't') => place.rows(`select id from ${name}`);
 const named = { name: 'shop' };
 const quiet = { quietMs: 0 };
 const FOREIGN = { code: 'ERR_SCHEMA', message: expect.stringContaining('has not written') };
+const KEPT = { code: 'ERR_SCHEMA', message: expect.stringContaining("pass deletes: 'keep' again") };
 const MOVED = { code: 'ERR_CUT_OVER', message: expect.stringContaining('clearCutOver') };
 const STOPPED = { code: 'ERR_COMPACTED', message: expect.stringContaining("onLost: 'resync'") };
 
@@ -44,9 +45,23 @@ describe.each(KINDS.filter((kind) => has(kind)))('in %s', (kind) => {
     const [from, to] = [await open(kind, table('t', 1)), await open(kind, table('t', 9))];
     await expect(streams.start(from, to, ['t'])).rejects.toMatchObject(FOREIGN);
     expect([await countInstalled(from), await countInstalled(to)]).toEqual([0, 0]);
-    await (await streams.start(from, to, ['t'], { deletes })).close();
-    await streams.start(from, to, ['t']);
+    await streams.start(from, to, ['t'], { deletes });
     expect(await ids(to)).toEqual(expected);
+  });
+
+  test.each([named, {}])('kept rows need deletes at each start, with %j', async (options) => {
+    const from = await open(kind, `${table('t', 1)}; ${table('added')}`);
+    const to = await open(kind, `${table('t', 9)}; ${table('added')}`);
+    await (await streams.start(from, to, ['t'], { ...options, deletes: 'keep' })).close();
+    for (const tables of [['t'], ['t', 'added']]) {
+      await expect(streams.start(from, to, tables, options)).rejects.toMatchObject(KEPT);
+    }
+    expect(await ids(to)).toEqual(['1', '9']);
+    await (await streams.start(from, to, ['t'], { ...options, deletes: 'sweep' })).close();
+    const sync = await streams.start(from, to, ['t'], options);
+    await sync.copy();
+    await sync.caughtUp();
+    expect(await ids(to)).toEqual(['1']);
   });
 
   test('the claim refuses rows that have come after the first check', async () => {

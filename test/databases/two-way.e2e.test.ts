@@ -120,6 +120,71 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     });
   });
 
+  test.each([
+    ['delete from @ where id = 1', '(1,Ann,) (10,of Ann,1) (11,item,10)'],
+    [
+      'update @ set id = 2 where id = 1',
+      '(1,Ann,) (2,Bob,) (10,of Ann,1) (11,item,10) (20,of Bob,2)',
+    ],
+    ["update @ set v = 'Ann' where id = 1", '(1,Ann,) (10,of Ann,1) (11,item,10) (20,of Bob,1)'],
+  ])('hold back the children of rows that collide, until: %s', async (remedy, expected) => {
+    for (const isLater of [false, true]) {
+      const reference = `references t${count} on update cascade on delete cascade`;
+      await create(`id int primary key, v text, parent int ${reference}`);
+      const inserts = [
+        [primary, "insert into @ values (1, 'Ann', null), (10, 'of Ann', 1), (11, 'item', 10)"],
+        [secondary, "insert into @ values (1, 'Bob', null), (20, 'of Bob', 1)"],
+      ] as const;
+      if (!isLater) for (const [pool, text] of inserts) await run(pool, text);
+      const sync = await start();
+      if (isLater) await apart(sync, ...inserts);
+      const own = ['(1,Ann,) (10,"of Ann",1) (11,item,10)', '(1,Bob,) (20,"of Bob",1)'];
+      expect(await inEach()).toEqual(own);
+      expect((await codes(sync)).sort()).toEqual(['23503', '23503', '23503', ...COLLISIONS]);
+      await run(secondary, remedy);
+      await sync.caughtUp();
+      expect((await rows()).replaceAll('"', '')).toBe(expected);
+      await sync.close();
+    }
+  });
+
+  test('hold back a child whose parent has only its unique value in common', async () => {
+    await create(`id int primary key, v text unique, parent text references t${count} (v)`);
+    const sync = await start();
+    await apart(
+      sync,
+      [primary, "insert into @ values (1, 'x', null), (10, null, 'x')"],
+      [secondary, "insert into @ values (2, 'x', null)"],
+    );
+    expect(await inEach()).toEqual(['(1,x,) (10,,x)', '(2,x,)']);
+    await run(secondary, "update @ set v = 'y'");
+    await sync.caughtUp();
+    expect(await rows()).toBe('(1,x,) (2,y,) (10,,x)');
+  });
+
+  test.each([
+    ['newerWins', 'primary', 'update @ set up = upper(v)'],
+    ['primaryWins', 'secondary', 'update @ set up = upper(v)'],
+    ['newerWins', 'secondary', ''],
+  ])('lose no write to a migration (%s) that the %s has first: %s', async (conflicts, at, fill) => {
+    await create('id int primary key, v text, n int');
+    const [first, second] = at === 'primary' ? [primary, secondary] : [secondary, primary];
+    await run(first, "insert into @ values (1, 'a', 10), (2, 'b', 10)");
+    const sync = await start({ conflicts });
+    await run(first, 'alter table @ add up text; update @ set up = upper(v)');
+    const stream = at === 'primary' ? sync.toSecondary : sync.toPrimary;
+    const waiting = stream.caughtUp();
+    const reason = () => stream.status().suspended[0]?.reason;
+    await expect.poll(reason, patiently).toContain('lacks the column up');
+    await run(first, 'update @ set n = 500 where id = 1; delete from @ where id = 2');
+    const read = async () => (await run(second, 'select id, n from @')).rows;
+    await expect.poll(read, patiently).toEqual([{ id: 1, n: 500 }]);
+    await run(second, `alter table @ add up text; ${fill}`);
+    await waiting;
+    await sync.caughtUp();
+    expect(await rows()).toBe('(1,a,500,A)');
+  });
+
   test('keep a row whose key a restored database has used again', async () => {
     await create();
     const sync = await start();

@@ -115,11 +115,23 @@ export class KvSink implements ChangeSink {
     const cursor = stored?.cursor;
     const writer = new KeyWriter(
       { proposer, metadata, claim, refused },
-      { cursor, progress, layouts },
+      { cursor, progress, layouts, keepsRows: stored?.keepsRows },
       revision,
     );
     this.#opened = { metadata, claim, refused, writer };
     return { fencingToken: claim.fence, cursor, progress, rejected: refused.count };
+  }
+
+  /** @internal */
+  get keepsRows(): boolean {
+    return this.#opened?.writer.cursor.keepsRows === true;
+  }
+
+  /** @internal */
+  async recordKeeping(keepsRows: boolean, signal: AbortSignal): Promise<void> {
+    const writer = this.#opened?.writer;
+    if (writer === undefined || keepsRows === this.keepsRows) return;
+    await writer.write([], { ...writer.cursor, keepsRows: keepsRows || undefined }, signal);
   }
 
   /** @internal */

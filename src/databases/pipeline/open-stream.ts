@@ -16,16 +16,25 @@ import {
   writeProgress,
 } from '../shared/copy-progress.ts';
 import { sourceErrorKind } from '../shared/source-errors.ts';
-import { foreignRows } from '../sink/ownership.ts';
+import { foreignRows, keptRows } from '../sink/ownership.ts';
 import { type AcceptingOptions, raiseObjections } from './objections.ts';
 import { type PreparedTables, prepareTables } from './prepare-tables.ts';
 import { type SessionParts, StreamSession } from './stream-session.ts';
+
+/** A sink that stores whether its last start had `deletes: 'keep'`. Use it after `open`. */
+export interface RowKeeper {
+  readonly keepsRows: boolean;
+  recordKeeping(keepsRows: boolean, signal: AbortSignal): Promise<void>;
+}
 
 export interface OpenParts extends SessionParts {
   /** Undefined: tables are copied again after lost changes only if the source is still current. */
   readonly onLost: 'resync' | 'stop' | undefined;
   /** Whether a new stream needs empty tables. An SQL sink checks that itself, in its claim. */
   readonly needsEmptySink: boolean;
+  readonly keeper: RowKeeper | undefined;
+  /** The tables that the source has described without some columns, so that they are incomplete. */
+  readonly findNarrowed: (() => readonly SuspendedTable[]) | undefined;
   readonly converters: ConversionRules;
   readonly accepting: AcceptingOptions;
   /** Tells the open source which other streams this one has replaced, where that matters. */
@@ -47,7 +56,7 @@ export async function openStream(
   { deferred, fencingToken, maySuspend, prepared }: OpenRequest,
   signal: AbortSignal,
 ): Promise<StreamSession> {
-  const { accepting, firstPhase, sink, source, status, stream } = parts;
+  const { accepting, firstPhase, keeper, sink, source, status, stream } = parts;
   status.enter('starting');
   // Without a sweep, nothing would make up for the deletes that a suspended table has skipped.
   const isPartial = maySuspend && firstPhase === 'sweep';
@@ -58,7 +67,12 @@ export async function openStream(
   if (hasCursor !== undefined) raiseObjections(description, sink, accepting);
   const position = await sink.open(stream, fencingToken, signal);
   raiseObjections(description, sink, accepting);
-  if (position.cursor === undefined && parts.needsEmptySink) await refuseRows(sink, order, signal);
+  if (parts.needsEmptySink && (position.cursor === undefined || keeper?.keepsRows)) {
+    const filled = await findFilled(sink, order, signal);
+    const refusal = keeper?.keepsRows ? keptRows : foreignRows;
+    if (filled.length > 0) throw refusal('the target', filled);
+  }
+  await keeper?.recordKeeping(firstPhase !== 'sweep', signal);
   const opened = await openSource(parts, position.cursor, { isPartial }, signal);
   const { cursor, incomplete } = opened;
   const suspended = [...tables.suspended, ...(opened.uncaptured ?? [])];
@@ -71,6 +85,7 @@ export async function openStream(
   }
   await parts.replaceStreams?.(signal);
   const waiting = deferred.filter(({ table }) => !skipped.includes(table));
+  const narrowed = (parts.findNarrowed?.() ?? []).filter(({ table }) => !skipped.includes(table));
   return new StreamSession(parts, {
     fencingToken: position.fencingToken,
     cursor,
@@ -82,22 +97,22 @@ export async function openStream(
     },
     order: order.filter((name) => ![...suspended, ...waiting].some(({ table }) => table === name)),
     suspended,
-    deferred: waiting,
+    deferred: [...waiting, ...narrowed],
     converter: new RowConverter(parts.converters, description.tables),
   });
 }
 
-async function refuseRows(
+async function findFilled(
   sink: ChangeSink,
   tables: readonly string[],
   signal: AbortSignal,
-): Promise<void> {
+): Promise<readonly string[]> {
   const filled: string[] = [];
   for (const table of tables) {
     const keys = await sink.readKeys({ table, after: undefined, limit: 1 }, signal);
     if (keys.length > 0) filled.push(table);
   }
-  if (filled.length > 0) throw foreignRows('the target', filled);
+  return filled;
 }
 
 async function openSource(

@@ -67,7 +67,7 @@ export interface SessionStart {
   readonly order: readonly string[];
   /** Tables whose changes are skipped. */
   readonly suspended: readonly SuspendedTable[];
-  /** Tables whose copies wait. */
+  /** Tables whose changes are applied, while their copies or some of their columns wait. */
   readonly deferred: readonly SuspendedTable[];
   readonly rejected: number;
   readonly converter: RowConverter;

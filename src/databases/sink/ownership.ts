@@ -32,28 +32,49 @@ export function foreignRows(database: string, tables: readonly string[]): Coxswa
   return new CoxswainError('ERR_SCHEMA', `${fact}. Check from and to; then ${sweep}, ${keep}`);
 }
 
+export function keptRows(database: string, tables: readonly string[]): CoxswainError {
+  const fact = `${database} may have rows that this stream has not written, in ${tables.join(', ')}`;
+  const keep = "pass deletes: 'keep' again, as at the last start";
+  const sweep = "or deletes: 'sweep' once to let copies delete the rows that the source lacks";
+  return new CoxswainError('ERR_SCHEMA', `${fact}; ${keep}, ${sweep}`);
+}
+
 export function* refuseForeignRows<Column extends StoredColumn>(
   { rows }: SinkSession<Column>,
   { feeds, tables }: Introspection<Column>,
   facts: OwnershipFacts,
 ): SinkWork<void> {
   if (facts.deletes !== undefined) return;
-  const filled: string[] = [];
+  const [filled, kept]: [string[], string[]] = [[], []];
   for (const table of tables) {
     const feed = feeds.get(table.name);
-    if (feed === undefined || isAccountedFor(feed, facts)) continue;
-    if ((yield* wait(rows.readLastKey(table))) !== undefined) filled.push(table.sql);
+    if (feed === undefined) continue;
+    const isKept = wasKept(feed, facts);
+    if (!isKept && isAccountedFor(feed, facts)) continue;
+    if ((yield* wait(rows.readLastKey(table))) === undefined) continue;
+    (isKept ? kept : filled).push(table.sql);
   }
+  if (kept.length > 0) throw keptRows(facts.database, kept);
   if (filled.length > 0) throw foreignRows(facts.database, filled);
+}
+
+function isSameRows(one: Feed, { constants, table }: Feed): boolean {
+  return table === one.table && JSON.stringify(constants) === JSON.stringify(one.constants);
+}
+
+/** Whether this stream, or else one with another list of tables, last had `deletes: 'keep'`. */
+function wasKept(feed: Feed, { registry: { entries }, stream }: OwnershipFacts): boolean {
+  const own = entries.find((entry) => entry.stream === stream);
+  const known = own?.feeds.find((other) => isSameRows(feed, other));
+  if (known !== undefined) return known.keepsRows === true;
+  return entries.some(({ feeds }) => feeds.some((it) => it.keepsRows && isSameFeed(feed, it)));
 }
 
 /** Whether the registry knows where the rows of the feed's table come from. */
 function isAccountedFor(feed: Feed, { hasCursor, registry, stream }: OwnershipFacts): boolean {
   const own = registry.entries.find((entry) => entry.stream === stream);
-  const isSameRows = ({ constants, table }: Feed) =>
-    table === feed.table && JSON.stringify(constants) === JSON.stringify(feed.constants);
   // A stream that only the earliest releases have opened has no entry.
-  if (hasCursor && (own?.feeds.some(isSameRows) ?? true)) return true;
+  if (hasCursor && (own?.feeds.some((other) => isSameRows(feed, other)) ?? true)) return true;
   // A second source is refused with a remedy of its own.
   if (findRivals(registry, stream, feed).length > 0) return true;
   // Without a name, another list of tables is another stream, which brings the same rows.

@@ -23,6 +23,8 @@ export interface Feed {
   readonly marks?: readonly string[] | undefined;
   /** Whether `createTables` is done with the table, so that a dropped index stays dropped. */
   readonly isFinished?: boolean | undefined;
+  /** Whether the last claim had `deletes: 'keep'`, so that the table may have rows of its own. */
+  readonly keepsRows?: boolean | undefined;
 }
 
 export interface RegistryEntry {

@@ -364,7 +364,8 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
 
   /** A suspended table still has the rows of this stream, so it stays in the registry. */
   #feedsOf(schema: Introspection<Column>, stream: string): readonly Feed[] {
-    const feeds = [...schema.feeds.values()];
+    const keepsRows = this.#options.deletes === 'keep' || undefined;
+    const feeds = [...schema.feeds.values()].map((feed): Feed => ({ ...feed, keepsRows }));
     if (feeds.length === this.#options.tables.length) return feeds;
     const before = this.#registry.entries.find((entry) => entry.stream === stream)?.feeds ?? [];
     return feeds.concat(before.filter(({ table }) => !feeds.some((each) => each.table === table)));

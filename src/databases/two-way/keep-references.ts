@@ -1,6 +1,6 @@
 // Keeps the foreign keys of two-way tables true. Rows are written as a replica, for which
 // PostgreSQL checks none. So a batch is checked once it is written, and is written again without
-// the changes that have broken a key. Those are rejected.
+// the changes that have broken a key, or have given a row another parent. Those are rejected.
 import type { ColumnValue, Row } from '../../contracts/index.ts';
 import type { PostgresColumn } from '../postgres/target/postgres-schema.ts';
 import { readProgress } from '../shared/copy-progress.ts';
@@ -9,22 +9,25 @@ import { list, quoteName, quoteText, unnest } from '../shared/sql-text.ts';
 import type { ArbitratedBatch, RowRefusal, TableStep } from '../sink/dialect.ts';
 import type { TargetTable } from '../sink/schema.ts';
 import { runAsync } from '../sink/work.ts';
+import {
+  type Parents,
+  type Reference,
+  readParents,
+  readReferences,
+  referenceId,
+} from './references.ts';
+import { areStrangers } from './row-version.ts';
 import { hashKey, keyClauses, VERSIONS } from './version-table.ts';
 
-type CheckedBatch = ArbitratedBatch<PostgresColumn>;
+/** Its `write` also stores the versions of the rows. */
+interface CheckedBatch extends ArbitratedBatch<PostgresColumn> {
+  /** The parents that a row has in the source. Undefined if any parent with the key will do. */
+  readonly parentsOf: ((row: Row) => Parents | undefined) | undefined;
+}
+
+type GuardedKey = Reference<TargetTable<PostgresColumn>>;
 type ReferringStep = TableStep<PostgresColumn>;
 type BrokenRow = RowRefusal<PostgresColumn>;
-
-interface GuardedKey {
-  readonly name: string;
-  /** Quoted. */
-  readonly childSql: string;
-  readonly parentSql: string;
-  /** Undefined for a table that is not replicated. */
-  readonly child: TargetTable<PostgresColumn> | undefined;
-  readonly parent: TargetTable<PostgresColumn> | undefined;
-  readonly columns: readonly (readonly [child: string, parent: string, parentType: string])[];
-}
 
 /** Returns the rows of a step that break a key, once the batch is written. */
 interface ReferenceCheck {
@@ -32,19 +35,6 @@ interface ReferenceCheck {
   readonly message: string;
   findBroken(): Promise<readonly Row[]>;
 }
-
-/** A key that is `not valid` may be broken already, and does not stop a restore. */
-const REFERENCES = `
-  select k.conname, k.conrelid::regclass, k.confrelid::regclass,
-    array_position(tables, k.conrelid::regclass), array_position(tables, k.confrelid::regclass), (
-      select json_agg(json_build_array(c.attname, p.attname, format_type(p.atttypid, p.atttypmod)))
-      from unnest(k.conkey, k.confkey) as x(own, other)
-        join pg_attribute c on c.attrelid = k.conrelid and c.attnum = x.own
-        join pg_attribute p on p.attrelid = k.confrelid and p.attnum = x.other)
-  from pg_constraint k, (select array(
-    select to_regclass(name) from unnest($1::text[]) name) as tables) t
-  where k.contype = 'f' and k.convalidated and k.conparentid = 0
-    and array[k.conrelid, k.confrelid]::regclass[] && tables`;
 
 /** Each round may only find the next link of a chain. After so many, whole steps are rejected. */
 const MAX_ROUNDS = 20;
@@ -85,22 +75,14 @@ async function planChecks(
   connection: SqlConnection,
   batch: CheckedBatch,
 ): Promise<readonly ReferenceCheck[]> {
-  const { steps, tables } = batch;
-  const { rows } = await connection.query(REFERENCES, [tables.map(({ sql }) => sql)]);
+  const { parentsOf, steps, tables } = batch;
   const checks: ReferenceCheck[] = [];
-  for (const [name, childSql, parentSql, child, parent, columns] of rows) {
-    const reference: GuardedKey = {
-      name: String(name),
-      childSql: String(childSql),
-      parentSql: String(parentSql),
-      child: tables[Number(child) - 1],
-      parent: tables[Number(parent) - 1],
-      columns: JSON.parse(String(columns)),
-    };
+  for (const reference of await readReferences(connection, tables)) {
     for (const step of steps.filter((each) => each.rows.length > 0)) {
       const isPut = step.type === 'put';
       if (isPut && step.table === reference.child) {
         checks.push(checkParents(connection, reference, step, mayComeLater(reference, batch)));
+        if (parentsOf) checks.push(checkKinship(connection, reference, step, parentsOf));
       }
       if (step.table === reference.parent && !(isPut && refersToKey(reference))) {
         checks.push(await checkChildren(connection, reference, step));
@@ -157,6 +139,32 @@ function checkParents(
     step,
     message: `${problem}; write the parent again, or change or delete this row`,
     findBroken: async () => rowsAt(step.rows, (await connection.query(text, values)).rows),
+  };
+}
+
+/**
+ * A row must not become the child of another row that has its parent's key or unique value. The
+ * origins tell them apart, even if the parent has not come yet. `checkParents` holds the locks.
+ */
+function checkKinship(
+  connection: SqlConnection,
+  reference: GuardedKey,
+  step: ReferringStep,
+  parentsOf: (row: Row) => Parents | undefined,
+): ReferenceCheck {
+  const id = referenceId(reference);
+  const rows = step.rows.filter((row) => parentsOf(row)?.has(id));
+  const problem = `the foreign key ${reference.name} would give the row another parent here`;
+  return {
+    step,
+    message: `${problem}; it follows once its own parent in ${reference.parentSql} is accepted`,
+    findBroken: async () => {
+      const found = await readParents(connection, reference, rows);
+      return rows.filter((row) => {
+        const [sent, own] = [parentsOf(row)?.get(id), found.get(row)];
+        return sent && own && (sent.key !== own.key || areStrangers(sent.state, own.state));
+      });
+    },
   };
 }
 

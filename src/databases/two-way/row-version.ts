@@ -57,7 +57,8 @@ export function judge(
   return incoming.isPresent ? 'take' : 'keep';
 }
 
-function areStrangers(one: RowState, other: RowState): boolean {
+/** Whether nothing shows that the two are states of one row. */
+export function areStrangers(one: RowState, other: RowState): boolean {
   const isBlank = ({ isPresent, major, minor }: RowState) =>
     !isPresent && major === 0n && minor === 0n;
   if ([one, other].some((each) => each.origin === 0n || isBlank(each))) return false;

@@ -17,7 +17,9 @@ import type {
   TableStep,
   WriteFault,
 } from '../sink/dialect.ts';
+import { type SinkWork, wait } from '../sink/work.ts';
 import { writeKeepingReferences } from './keep-references.ts';
+import type { Parents } from './references.ts';
 import {
   compareVersions,
   type JudgingRules,
@@ -51,6 +53,7 @@ export class VersionArbiter implements ConflictArbiter<PostgresColumn> {
   readonly #writer: RowWriter<PostgresColumn>;
   readonly #rules: JudgingRules;
   readonly #incoming = new Map<Row, RowState | undefined>();
+  readonly #parents = new Map<Row, Parents | undefined>();
   /** The rows that differed from the target's at the first look. */
   readonly #different = new Set<Row>();
   /** The state that each row gets once it is written. */
@@ -68,6 +71,7 @@ export class VersionArbiter implements ConflictArbiter<PostgresColumn> {
     for (const change of changes) {
       if (change.type === 'truncate') continue;
       this.#incoming.set(change.type === 'put' ? change.row : change.key, change.state);
+      if (change.type === 'put') this.#parents.set(change.row, change.parents);
     }
     if (batch.steps.length > 0) await this.#connection.query(BEGIN_APPLYING);
     const steps: VersionedStep[] = [];
@@ -75,15 +79,30 @@ export class VersionArbiter implements ConflictArbiter<PostgresColumn> {
       const candidates = await this.#findCandidates(step);
       if (candidates.rows.length > 0) steps.push(await this.#lockWinners(candidates));
     }
-    const refusals = await writeKeepingReferences(this.#connection, { ...batch, steps });
+    const refusals = await writeKeepingReferences(this.#connection, {
+      ...batch,
+      steps,
+      write: (chosen) => this.#writeVersioned(batch, chosen),
+      parentsOf: this.#rules.resolvesCollisions ? undefined : (row) => this.#parents.get(row),
+    });
+    return refusals.concat(this.#collisions);
+  }
+
+  *#writeVersioned(
+    batch: ArbitratedBatch<PostgresColumn>,
+    steps: readonly VersionedStep[],
+  ): SinkWork<readonly VersionedRefusal[]> {
+    const refusals = yield* batch.write(steps);
     const refused = new Set(refusals.map(({ row }) => row));
     for (const step of steps) {
       const rows = step.rows.filter((row) => !refused.has(row));
-      await this.#record({ ...step, rows });
+      yield* wait(this.#record({ ...step, rows }));
       // The source lacks the values that a mixed row has kept.
-      await this.#sendBack({ ...step, rows: rows.filter((row) => !this.#incoming.has(row)) });
+      yield* wait(
+        this.#sendBack({ ...step, rows: rows.filter((row) => !this.#incoming.has(row)) }),
+      );
     }
-    return refusals.concat(this.#collisions);
+    return refusals;
   }
 
   #stateOf(row: Row): RowState {
@@ -204,6 +223,7 @@ export class VersionArbiter implements ConflictArbiter<PostgresColumn> {
       );
       const mixed: Row = { ...row, ...Object.fromEntries(own) };
       this.#outcomes.set(mixed, this.#outcomes.get(row) ?? this.#stateOf(row));
+      this.#parents.set(mixed, this.#parents.get(row));
       return mixed;
     });
   }

@@ -1,9 +1,18 @@
-// The source of one direction of two-way tables. It sends each row with its version.
+// The source of one direction of two-way tables. It sends each row with its version, and with the
+// origins of its parents.
 
-import type { Change, DescribeOptions, Logger, OpenedSource } from '../../contracts/index.ts';
+import type {
+  Change,
+  DescribeOptions,
+  Logger,
+  OpenedSource,
+  Row,
+  SourceDescription,
+  SuspendedTable,
+} from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { silentLogger } from '../../host/index.ts';
-import type { CatalogColumn, CatalogTable } from '../postgres/catalog.ts';
+import { type CatalogColumn, type CatalogTable, readTable } from '../postgres/catalog.ts';
 import { CaptureInstaller } from '../postgres/source/capture-installer.ts';
 import type { PostgresSourceTable } from '../postgres/source/source-table.ts';
 import {
@@ -11,7 +20,17 @@ import {
   type TriggerSourceOptions,
 } from '../postgres/source/trigger-source.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
-import { withConnection } from '../shared/transaction.ts';
+import { BEGIN_READING } from '../shared/sql-text.ts';
+import { describeEach } from '../shared/suspended-tables.ts';
+import type { TableMapping } from '../shared/table-options.ts';
+import { inTransaction, withConnection } from '../shared/transaction.ts';
+import {
+  type ParentRow,
+  type Parents,
+  readParents,
+  readReferences,
+  referenceId,
+} from './references.ts';
 import { restoreSequences } from './restore-sequences.ts';
 import type { RowState } from './row-version.ts';
 import { readRowStates } from './version-table.ts';
@@ -22,7 +41,10 @@ import {
   type TwoWayRole,
 } from './version-triggers.ts';
 
-export type VersionedChange = Change & { readonly state?: RowState | undefined };
+export type VersionedChange = Change & {
+  readonly state?: RowState | undefined;
+  readonly parents?: Parents | undefined;
+};
 
 /** Versions are found by the text of their key, so equal keys must have equal texts. */
 const ONE_TEXT =
@@ -37,6 +59,9 @@ export class VersionedSource extends PostgresTriggerSource {
   readonly #installer: CaptureInstaller;
   readonly #other: SqlDatabase;
   readonly #logger: Logger;
+  readonly #mappings: readonly TableMapping[];
+  /** The columns of the tables in the other database. Empty for a new stream, which needs all. */
+  #theirs: ReadonlyMap<TableMapping, readonly string[]> = new Map();
 
   /** `other` is the database that this one is paired with. */
   constructor(options: TriggerSourceOptions, role: TwoWayRole, other: SqlDatabase) {
@@ -44,6 +69,7 @@ export class VersionedSource extends PostgresTriggerSource {
     this.#other = other;
     this.#logger = options.logger;
     this.#role = role;
+    this.#mappings = options.tables;
     // `open` logs the same warnings.
     this.#installer = new CaptureInstaller({ ...options, logger: silentLogger });
   }
@@ -51,6 +77,57 @@ export class VersionedSource extends PostgresTriggerSource {
   /** The tables that the last `describe` has found. */
   get described(): readonly PostgresSourceTable[] {
     return this.tables;
+  }
+
+  /** The described tables that are read without some of their columns. */
+  get narrowed(): readonly SuspendedTable[] {
+    return this.tables.flatMap(({ catalog, columns, shape: { name: table } }) => {
+      const names = catalog.columns.flatMap((each) => (columns.includes(each) ? [] : each.name));
+      if (names.length === 0) return [];
+      const lacking = `${names.length === 1 ? 'column' : 'columns'} ${names.join(', ')}`;
+      const fact = `${this.#other.label}: table ${table} lacks the ${lacking}`;
+      const remedy = 'run the migration in both databases';
+      return [{ table, reason: `${fact}, so only its other columns are replicated; ${remedy}` }];
+    });
+  }
+
+  override async describe(
+    signal: AbortSignal,
+    options?: DescribeOptions,
+  ): Promise<SourceDescription> {
+    this.#theirs = options?.isPartial ? await this.#readTheirColumns(signal) : new Map();
+    return super.describe(signal, options);
+  }
+
+  #readTheirColumns(signal: AbortSignal): Promise<ReadonlyMap<TableMapping, readonly string[]>> {
+    return inTransaction(this.#other, BEGIN_READING, signal, async (connection) => {
+      const { tables } = await describeEach(
+        this.#mappings,
+        { isPartial: true },
+        async (mapping) => {
+          const found = await readTable(connection, this.#other.label, mapping.name);
+          return found ? [[mapping, found.columns.map(({ name }) => name)] as const] : [];
+        },
+      );
+      return new Map(tables.flat());
+    });
+  }
+
+  /**
+   * Leaves out the columns that the other database lacks. If the changes of the table waited for
+   * its migration instead, a backfill there would win against all of them with its stale rows.
+   * Tables that each have a column of their own do wait: it may be one column that was renamed.
+   */
+  protected override async readTable(
+    connection: SqlConnection,
+    mapping: TableMapping,
+  ): Promise<PostgresSourceTable> {
+    const whole = await super.readTable(connection, mapping);
+    const own = whole.columns.map(({ name }) => name);
+    const theirs = this.#theirs.get(mapping) ?? own;
+    if (theirs.length >= own.length || !theirs.every((name) => own.includes(name))) return whole;
+    const columns = new Map(theirs.map((name) => [name, name]));
+    return { ...(await super.readTable(connection, { ...mapping, columns })), mapping };
   }
 
   protected override async checkTable(
@@ -134,13 +211,27 @@ export class VersionedSource extends PostgresTriggerSource {
     changes: readonly Change[],
   ): Promise<readonly VersionedChange[]> {
     const parts: (readonly VersionedChange[])[] = [];
-    for (const { catalog, key, shape } of this.tables) {
+    const tables = this.tables.map(({ catalog: { sql }, key, shape: { name } }) => ({
+      name,
+      sql,
+      key,
+    }));
+    const hasPuts = changes.some(({ type }) => type === 'put');
+    const references = hasPuts ? await readReferences(connection, tables) : [];
+    for (const table of tables) {
       const own = changes.flatMap((each) =>
-        each.type !== 'truncate' && each.table === shape.name ? [each] : [],
+        each.type !== 'truncate' && each.table === table.name ? [each] : [],
       );
       const keys = own.map((change) => change.key);
-      const states = await readRowStates(connection, { sql: catalog.sql, key }, keys);
-      parts.push(own.map((change, at) => ({ ...change, state: states[at] })));
+      const states = await readRowStates(connection, table, keys);
+      const parents = new Map<Row, Map<string, ParentRow>>();
+      for (const reference of references.filter(({ child }) => child === table)) {
+        const id = referenceId(reference);
+        for (const [key, parent] of await readParents(connection, reference, keys)) {
+          parents.set(key, (parents.get(key) ?? new Map()).set(id, parent));
+        }
+      }
+      parts.push(own.map((it, at) => ({ ...it, state: states[at], parents: parents.get(it.key) })));
     }
     return parts.flat();
   }

@@ -144,13 +144,20 @@ export abstract class TableReader {
     return isLockTimeout(error);
   }
 
+  protected readTable(
+    connection: SqlConnection,
+    mapping: TableMapping,
+  ): Promise<PostgresSourceTable> {
+    return readSourceTable(connection, this.database.label, mapping);
+  }
+
   protected readTables(
     connection: SqlConnection,
     options: DescribeOptions,
     mappings: readonly TableMapping[] = this.#mappings,
   ): Promise<DescribedTables<PostgresSourceTable>> {
     return describeEach(mappings, options, async (mapping) => {
-      const table = await readSourceTable(connection, this.database.label, mapping);
+      const table = await this.readTable(connection, mapping);
       await this.checkTable(connection, table, options);
       return table;
     });
