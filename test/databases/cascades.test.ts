@@ -69,6 +69,30 @@ describe.skipIf(server === undefined)('a cascade in the target', () => {
     },
   );
 
+  test.for(['postgres', 'mariadb'])(
+    'does not take children along to the new unique value of a reused key, in %s',
+    async (kind, { skip }) => {
+      skip(kind === 'mariadb' && mariadb === undefined, 'MariaDB is not available');
+      const schema = `create table ${kind}_team (id int primary key, name varchar(9) unique, n int);
+        create table ${kind}_fan (id int primary key, team varchar(9),
+          foreign key (team) references ${kind}_team (name) on update cascade)`;
+      const other = kind === 'mariadb' ? await openMariadb('reused') : undefined;
+      await Promise.all([pair.from.query(schema), (other?.pool ?? pair.to).query(schema)]);
+      await pair.from.query(`insert into ${kind}_team values (1, 'old', 0);
+        insert into ${kind}_fan values (1, 'old')`);
+      const options = { ...ASKED, writeAs: 'origin', ...(other && { to: fromMysql2(other.pool) }) };
+      const sync = await pair.sync([`${kind}_team`, `${kind}_fan`], options);
+      await sync.caughtUp();
+      await pair.from.query(`update ${kind}_team set id = 2;
+        insert into ${kind}_team values (1, 'new', 0)`);
+      await sync.caughtUp();
+      const { equal } = await sync.verify();
+      await sync.close();
+      await other?.drop();
+      expect(equal).toBe(true);
+    },
+  );
+
   test('does not take a branch that has moved, in a table that refers to itself', async () => {
     await pair.both(
       'create table tree (id int primary key, up int references tree on delete cascade)',

@@ -14,6 +14,15 @@ export interface CascadeVictims {
   readonly tables: readonly string[];
 }
 
+export interface CascadingSink {
+  readonly cascades?: readonly Cascade[] | undefined;
+  /** These take whole parents, and return the children of those whose unique value changes. */
+  readonly updateCascades?: readonly Cascade[] | undefined;
+}
+
+type AnyChanges = { readonly changes: readonly Change[] } & PackedBatch;
+type RowChange = Exclude<Change, { readonly type: 'truncate' }>;
+
 /** Keys of rows, by their table. */
 type KeysByTable = Map<string, Row[]>;
 
@@ -21,36 +30,53 @@ const MAX_ROWS = 50_000;
 const READ_AT_ONCE = 1000;
 
 export async function findVictims(
-  cascades: readonly Cascade[],
+  { cascades = [], updateCascades = [] }: CascadingSink,
   source: Pick<ChangeSource, 'readRows'>,
-  batch: { readonly changes: readonly Change[] } & PackedBatch,
+  batch: AnyChanges,
   signal: AbortSignal,
 ): Promise<CascadeVictims> {
-  const deleted = keysOf(batch, 'delete');
+  if (cascades.length + updateCascades.length === 0) return { puts: [], tables: [] };
+  const deleted = changesOf(batch, 'delete');
   const truncated = batch.changes.flatMap(({ table, type }) => (type === 'truncate' ? table : []));
   const exposed = exposedTables(cascades, [...new Set(deleted.map(({ table }) => table))]);
-  const written = exposed.length === 0 ? [] : keysOf(batch, 'put');
+  const written = changesOf(batch, 'put', [
+    ...exposed,
+    ...updateCascades.map(({ parent }) => parent),
+  ]);
   const doomed = deleted.concat(written.filter(({ table }) => exposed.includes(table)));
   const reached = await readReached(cascades, doomed, signal);
   const unseen = reached === undefined ? deleted.map(({ table }) => table) : [];
-  const tables = tablesBelow(cascades, [...truncated, ...unseen]);
+  const tables = new Set(tablesBelow(cascades, [...truncated, ...unseen]));
+  let victims = reached ?? [];
+  for (const { child, parent, readChildren } of updateCascades) {
+    const rows = written.flatMap((it) =>
+      it.type === 'put' && it.table === parent ? [it.row] : [],
+    );
+    const keys = rows.length === 0 ? [] : await readChildren(rows, MAX_ROWS + 1, signal);
+    if (keys.length > MAX_ROWS) tables.add(child);
+    else victims = victims.concat(keys.map((key) => ({ table: child, key })));
+  }
   const puts: Change[] = [];
-  for (let at = 0; reached !== undefined && at < reached.length; at += READ_AT_ONCE) {
-    const rows = await source.readRows(reached.slice(at, at + READ_AT_ONCE), signal);
+  for (let at = 0; at < victims.length; at += READ_AT_ONCE) {
+    const rows = await source.readRows(victims.slice(at, at + READ_AT_ONCE), signal);
     puts.push(...rows.filter(({ type }) => type === 'put'));
   }
   // All rows of a table that the source has truncated are on their way.
-  return { puts, tables: tables.filter((table) => !truncated.includes(table)) };
+  return { puts, tables: [...tables].filter((table) => !truncated.includes(table)) };
 }
 
-function keysOf(
-  { changes, packed = [] }: { readonly changes: readonly Change[] } & PackedBatch,
-  type: 'put' | 'delete',
-): readonly RowKey[] {
-  const own = packed.filter((each) => each.type === type);
+/** Without `tables`, it returns the changes of all tables. */
+function changesOf(
+  { changes, packed = [] }: AnyChanges,
+  type: RowChange['type'],
+  tables?: readonly string[],
+): readonly RowChange[] {
+  const isWanted = (each: Pick<Change, 'table' | 'type'>) =>
+    each.type === type && (tables?.includes(each.table) ?? true);
   return changes
-    .concat(own.flatMap((each) => unpackChanges(each.names, each)))
-    .flatMap((change) => (change.type !== 'truncate' && change.type === type ? [change] : []));
+    .filter(isWanted)
+    .concat(packed.filter(isWanted).flatMap((each) => unpackChanges(each.names, each)))
+    .flatMap((change) => (change.type === 'truncate' ? [] : [change]));
 }
 
 /**

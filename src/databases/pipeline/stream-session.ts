@@ -276,9 +276,7 @@ export class StreamSession {
     const { firstPhase, sink, source, status } = this.#parts;
     const rows = this.#select(given);
     const { copied, packed } = rows;
-    const victims = sink.cascades?.length
-      ? await findVictims(sink.cascades, source, rows, signal)
-      : { puts: [], tables: [] };
+    const victims = await findVictims(sink, source, rows, signal);
     const { changes, refused } = this.converter.convert(rows.changes.concat(victims.puts));
     if (refused[0] !== undefined && sink.supports?.refusedRows !== true) {
       throw new CoxswainError('ERR_DATABASE', refused[0].message);

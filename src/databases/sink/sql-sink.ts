@@ -22,7 +22,8 @@ import { keyRow, rejectedRows } from '../shared/rejected-rows.ts';
 import { planSteps, withConstants } from '../shared/steps.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import { CreatedTables } from './created-tables.ts';
-import type { SinkDialect, SinkSession } from './dialect.ts';
+import type { SinkDialect, SinkSession, TableLink } from './dialect.ts';
+import { isByValue, readDisplacedChildren } from './displaced-children.ts';
 import {
   createTables,
   type IntrospectedSource,
@@ -135,13 +136,27 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   }
 
   /** A replica runs no cascades. */
-  get cascades(): readonly Cascade[] {
-    if ((this.#writer?.mode ?? chooseMode(this.#modeFacts)) === 'replica') return [];
-    const links = this.#schema?.links.filter(({ foreignKey }) => foreignKey.onDelete !== 'refuse');
-    return (links ?? []).map((link) => ({
+  get #activeLinks(): readonly TableLink<Column>[] {
+    const mode = this.#writer?.mode ?? chooseMode(this.#modeFacts);
+    return mode === 'replica' ? [] : (this.#schema?.links ?? []);
+  }
+
+  /** See `CascadingSink`. */
+  get updateCascades(): readonly Cascade[] {
+    return this.#activeLinks.filter(isByValue).map((link) => ({
       parent: link.parent.name,
       child: link.child.name,
-      isByValue: link.parent.key.some(({ name }) => !link.foreignKey.parentColumns.includes(name)),
+      readChildren: (rows, limit, signal) =>
+        readDisplacedChildren(this.#dialect, link, rows, limit, signal),
+    }));
+  }
+
+  get cascades(): readonly Cascade[] {
+    const links = this.#activeLinks.filter(({ foreignKey }) => foreignKey.onDelete !== 'refuse');
+    return links.map((link) => ({
+      parent: link.parent.name,
+      child: link.child.name,
+      isByValue: isByValue(link),
       readChildren: (keys, limit, signal) =>
         this.#dialect.transact('read', signal, function* ({ rows }) {
           return (

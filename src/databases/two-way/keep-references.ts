@@ -19,8 +19,9 @@ import {
 import { areStrangers } from './row-version.ts';
 import { hashKey, keyClauses, VERSIONS } from './version-table.ts';
 
-/** Its `write` also stores the versions of the rows. */
 interface CheckedBatch extends ArbitratedBatch<PostgresColumn> {
+  /** Stores the versions of rows that are written. */
+  record(step: ReferringStep): Promise<void>;
   /** The parents that a row has in the source. Undefined if any parent with the key will do. */
   readonly parentsOf: ((row: Row) => Parents | undefined) | undefined;
 }
@@ -33,6 +34,8 @@ type BrokenRow = RowRefusal<PostgresColumn>;
 interface ReferenceCheck {
   readonly step: ReferringStep;
   readonly message: string;
+  /** Whether it needs the versions of the rows that the batch has written. */
+  readonly readsVersions?: true;
   findBroken(): Promise<readonly Row[]>;
 }
 
@@ -47,10 +50,9 @@ export async function writeKeepingReferences(
   batch: CheckedBatch,
 ): Promise<readonly BrokenRow[]> {
   const checks = batch.steps.length === 0 ? [] : await planChecks(connection, batch);
-  if (checks.length === 0) return runAsync(batch.write(batch.steps));
   const broken = new Map<Row, BrokenRow>();
   const maxRounds = readProgress(batch.progress).length > 0 ? MAX_COPY_ROUNDS : MAX_ROUNDS;
-  await connection.query('savepoint references_kept');
+  if (checks.length > 0) await connection.query('savepoint references_kept');
   for (let round = 1; ; round++) {
     const steps = batch.steps
       .map((step) => ({ ...step, rows: step.rows.filter((row) => !broken.has(row)) }))
@@ -58,13 +60,22 @@ export async function writeKeepingReferences(
     const refusals = await runAsync(batch.write(steps));
     const unwritten = new Set([...broken.keys(), ...refusals.map(({ row }) => row)]);
     const before = broken.size;
-    for (const { findBroken, message, step } of checks) {
-      const found = (await findBroken()).filter((row) => !unwritten.has(row));
-      const { table, type } = step;
-      const fault = { kind: 'reference', code: '23503', message } as const;
-      for (const row of found.length > 0 && round >= maxRounds ? step.rows : found) {
-        if (!broken.has(row)) broken.set(row, { table, type, row, fault });
+    const run = async (chosen: readonly ReferenceCheck[]) => {
+      for (const { findBroken, message, step } of chosen) {
+        const found = (await findBroken()).filter((row) => !unwritten.has(row));
+        const { table, type } = step;
+        const fault = { kind: 'reference', code: '23503', message } as const;
+        for (const row of found.length > 0 && round >= maxRounds ? step.rows : found) {
+          if (!broken.has(row)) broken.set(row, { table, type, row, fault });
+        }
       }
+    };
+    await run(checks.filter(({ readsVersions }) => !readsVersions));
+    if (broken.size === before) {
+      for (const step of steps) {
+        await batch.record({ ...step, rows: step.rows.filter((row) => !unwritten.has(row)) });
+      }
+      await run(checks.filter(({ readsVersions }) => readsVersions));
     }
     if (broken.size === before) return refusals.concat([...broken.values()]);
     await connection.query('rollback to savepoint references_kept');
@@ -158,6 +169,7 @@ function checkKinship(
   return {
     step,
     message: `${problem}; it follows once its own parent in ${reference.parentSql} is accepted`,
+    readsVersions: true,
     findBroken: async () => {
       const found = await readParents(connection, reference, rows);
       return rows.filter((row) => {

@@ -17,7 +17,6 @@ import type {
   TableStep,
   WriteFault,
 } from '../sink/dialect.ts';
-import { type SinkWork, wait } from '../sink/work.ts';
 import { writeKeepingReferences } from './keep-references.ts';
 import type { Parents } from './references.ts';
 import {
@@ -82,27 +81,15 @@ export class VersionArbiter implements ConflictArbiter<PostgresColumn> {
     const refusals = await writeKeepingReferences(this.#connection, {
       ...batch,
       steps,
-      write: (chosen) => this.#writeVersioned(batch, chosen),
+      record: async (step) => {
+        await this.#record(step);
+        // The source lacks the values that a mixed row has kept.
+        const mixed = step.rows.filter((row) => !this.#incoming.has(row));
+        await this.#sendBack({ ...step, rows: mixed });
+      },
       parentsOf: this.#rules.resolvesCollisions ? undefined : (row) => this.#parents.get(row),
     });
     return refusals.concat(this.#collisions);
-  }
-
-  *#writeVersioned(
-    batch: ArbitratedBatch<PostgresColumn>,
-    steps: readonly VersionedStep[],
-  ): SinkWork<readonly VersionedRefusal[]> {
-    const refusals = yield* batch.write(steps);
-    const refused = new Set(refusals.map(({ row }) => row));
-    for (const step of steps) {
-      const rows = step.rows.filter((row) => !refused.has(row));
-      yield* wait(this.#record({ ...step, rows }));
-      // The source lacks the values that a mixed row has kept.
-      yield* wait(
-        this.#sendBack({ ...step, rows: rows.filter((row) => !this.#incoming.has(row)) }),
-      );
-    }
-    return refusals;
   }
 
   #stateOf(row: Row): RowState {
