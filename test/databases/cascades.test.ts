@@ -49,7 +49,8 @@ describe.skipIf(server === undefined)('a cascade in the target', () => {
         create table @city (id int primary key,
           code text references @country (code) on update cascade on delete ${action});
         create table @street (id int primary key, city int references @city on delete cascade);
-        create table @shop (id int primary key, country int references @country on update cascade)`),
+        create table @shop (id int primary key,
+          country int references @country on update cascade)`),
       );
       await pair.from.query(
         named(`insert into @country values (1, 'de'), (3, 'fr');

@@ -21,7 +21,7 @@ export interface CascadingSink {
 }
 
 type AnyChanges = { readonly changes: readonly Change[] } & PackedBatch;
-type RowChange = Exclude<Change, { readonly type: 'truncate' }>;
+type PutOrDelete = Exclude<Change, { readonly type: 'truncate' }>;
 
 /** Keys of rows, by their table. */
 type KeysByTable = Map<string, Row[]>;
@@ -68,9 +68,9 @@ export async function findVictims(
 /** Without `tables`, it returns the changes of all tables. */
 function changesOf(
   { changes, packed = [] }: AnyChanges,
-  type: RowChange['type'],
+  type: PutOrDelete['type'],
   tables?: readonly string[],
-): readonly RowChange[] {
+): readonly PutOrDelete[] {
   const isWanted = (each: Pick<Change, 'table' | 'type'>) =>
     each.type === type && (tables?.includes(each.table) ?? true);
   return changes

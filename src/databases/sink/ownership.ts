@@ -33,7 +33,8 @@ export function foreignRows(database: string, tables: readonly string[]): Coxswa
 }
 
 export function keptRows(database: string, tables: readonly string[]): CoxswainError {
-  const fact = `${database} may have rows that this stream has not written, in ${tables.join(', ')}`;
+  const names = tables.join(', ');
+  const fact = `${database} may have rows that this stream has not written, in ${names}`;
   const keep = "pass deletes: 'keep' again, as at the last start";
   const sweep = "or deletes: 'sweep' once to let copies delete the rows that the source lacks";
   return new CoxswainError('ERR_SCHEMA', `${fact}; ${keep}, ${sweep}`);

@@ -11,10 +11,10 @@ import type { TargetTable } from '../sink/schema.ts';
 import { runAsync } from '../sink/work.ts';
 import {
   type Parents,
-  type Reference,
   readParents,
   readReferences,
   referenceId,
+  type VersionedLink,
 } from './references.ts';
 import { areStrangers } from './row-version.ts';
 import { hashKey, keyClauses, VERSIONS } from './version-table.ts';
@@ -26,7 +26,7 @@ interface CheckedBatch extends ArbitratedBatch<PostgresColumn> {
   readonly parentsOf: ((row: Row) => Parents | undefined) | undefined;
 }
 
-type GuardedKey = Reference<TargetTable<PostgresColumn>>;
+type GuardedKey = VersionedLink<TargetTable<PostgresColumn>>;
 type ReferringStep = TableStep<PostgresColumn>;
 type BrokenRow = RowRefusal<PostgresColumn>;
 

@@ -10,7 +10,7 @@ export interface NamedVersionedTable extends VersionedTable {
   readonly name: string;
 }
 
-export interface Reference<Table> {
+export interface VersionedLink<Table> {
   readonly name: string;
   /** Quoted. */
   readonly childSql: string;
@@ -47,7 +47,7 @@ const REFERENCES = `
 export async function readReferences<Table extends VersionedTable>(
   connection: SqlConnection,
   tables: readonly Table[],
-): Promise<readonly Reference<Table>[]> {
+): Promise<readonly VersionedLink<Table>[]> {
   const { rows } = await connection.query(REFERENCES, [tables.map(({ sql }) => sql)]);
   return rows.map(([name, childSql, parentSql, child, parent, columns]) => ({
     name: String(name),
@@ -60,14 +60,14 @@ export async function readReferences<Table extends VersionedTable>(
 }
 
 /** It is the same in both databases, whatever they call the constraint. */
-export function referenceId({ columns, parent }: Reference<NamedVersionedTable>): string {
+export function referenceId({ columns, parent }: VersionedLink<NamedVersionedTable>): string {
   return JSON.stringify([parent?.name, columns.map(([own, other]) => [own, other]).sort()]);
 }
 
 /** Returns the replicated parent of each row that has one. */
 export async function readParents(
   connection: SqlConnection,
-  { child, columns, parent }: Reference<VersionedTable>,
+  { child, columns, parent }: VersionedLink<VersionedTable>,
   rows: readonly Row[],
 ): Promise<ReadonlyMap<Row, ParentRow>> {
   const parents = new Map<Row, ParentRow>();
