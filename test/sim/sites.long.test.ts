@@ -47,6 +47,10 @@ const TWO_CHECKPOINTS = 127_000_585;
 const RELAYED_CHANGE = 144_000_093;
 /** Here a member keeps an old header, which must not replace the status that another has stored. */
 const OLD_HEADER = 152_000_041;
+/** Here only one member of a site is sent a loser that it already has from a third site. */
+const RELAYED_LOSER = 92_000_241;
+/** Here sites whose clocks are minutes apart have to order the writes of one field alike. */
+const WRONG_CLOCKS = [197, 277, 353];
 
 describe('sites that replicate to each other', () => {
   it('agree in the end and lose no write, whatever messages and processes suffer', async () => {
@@ -82,7 +86,7 @@ describe('sites that replicate to each other', () => {
   });
 
   it('say only what is true, behind round robin and on one-way links', async () => {
-    for (const seed of [1000, 1007, RELAYED_CHANGE]) {
+    for (const seed of [1000, 1007, RELAYED_CHANGE, RELAYED_LOSER]) {
       const { broken, events } = await simulateSites(drawLinksPlan(seed));
       expect(broken, `npm run sim -- sites --story links --seed ${seed}`).toBeUndefined();
       expect(events['judged: status']).toBeGreaterThan(0);
@@ -91,7 +95,7 @@ describe('sites that replicate to each other', () => {
   });
 
   it('lose no field of an object, whichever versions cross or never arrive', async () => {
-    for (let seed = 0; seed < 20; seed++) {
+    for (const seed of [...Array(20).keys(), ...WRONG_CLOCKS]) {
       const { broken } = await simulateMerges(drawPlan(seed, true));
       expect(broken, `npm run sim -- sites --story merges --seed ${seed}`).toBeUndefined();
     }

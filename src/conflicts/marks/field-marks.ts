@@ -73,22 +73,6 @@ export function isDoubted({ revision, site }: Dot, doubts: readonly Doubt[]): bo
   );
 }
 
-/**
- * No mark may be later than its version. A time from a clock that was far ahead would otherwise
- * outlive the correction, and the write that replaces the field would be the earlier one.
- */
-export function withTimesUpTo(
-  hlc: HybridTime,
-  { fields, mark, value }: MarkedPart,
-  capped: Map<FieldMark, FieldMark> = new Map(),
-): MarkedPart {
-  if (mark.hlc > hlc && !capped.has(mark)) capped.set(mark, { ...mark, hlc });
-  const parts = [...(fields ?? [])].map(([name, part]) => {
-    return [name, withTimesUpTo(hlc, part, capped)] as const;
-  });
-  return { value, mark: capped.get(mark) ?? mark, fields: fields && new Map(parts) };
-}
-
 /** The strongest news in a part and all parts inside it. */
 export function newsOf(part: MarkedPart, other: MarkedObject): number {
   return marksIn(part).reduce((most, mark) => Math.max(most, newsOfMark(mark, other)), 0);
@@ -105,7 +89,10 @@ export function marksIn(
   return marks;
 }
 
-/** Orders marks in the same way at every site, and each write after all that it had seen. */
+/**
+ * Orders marks in the same way at every site. So a mark keeps its time even if that is later than
+ * its version, which a site with another clock may have written.
+ */
 export function compareMarks(a: FieldMark, b: FieldMark): number {
   if (a.hlc !== b.hlc) return a.hlc < b.hlc ? -1 : 1;
   if (a.site !== b.site) return a.site < b.site ? -1 : 1;
