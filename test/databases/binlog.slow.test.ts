@@ -257,6 +257,21 @@ describe.skipIf(mariadb === undefined)('the binary log', () => {
     expect(warnings).toEqual([expect.stringContaining('is not running')]);
   });
 
+  test('moves from triggers while a transaction is writing', async () => {
+    await db.run(ITEMS);
+    const target = await db.start(['items'], { capture: 'triggers' });
+    await target.sync.close();
+    const session = await db.session();
+    await session.query('begin; insert into items values (2, 0)');
+    const { later, rows } = await db.start(['items'], { target });
+    await db.run('update items set n = 1 where id = 1');
+    await later();
+    expect(rows('items')).toEqual(['1,1']);
+    await session.query('commit');
+    await later();
+    expect([rows('items'), await db.select(INSTALLED)]).toEqual([['1,1', '2,0'], []]);
+  });
+
   test('leaves the triggers of a table that is in use, until it is free', async () => {
     await db.run(ITEMS);
     const target = await db.start(['items'], { capture: 'triggers' });

@@ -5,6 +5,7 @@ import { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import { reasonOf } from '../../lib/error-helpers.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
+import { MAX_BATCH_RECORDS } from '../shared/batch-limits.ts';
 import { ProgressLog } from '../shared/progress-log.ts';
 import { type ReaderRegistry, readerOf, type SourceReaderInfo } from '../shared/reader-registry.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
@@ -14,7 +15,12 @@ import { isSameTable, type MysqlTableName, qualifiedName } from './mysql-foreign
 import { avoidGapLocks, readAccount } from './mysql-server.ts';
 import type { MysqlTable } from './mysql-source-table.ts';
 import { LOCK_WAIT_TIMEOUT, objectToHiddenLocks, runExclusively } from './mysql-table-lock.ts';
-import { MYSQL_TABLES, type MysqlTrigger, triggerPrefix } from './mysql-triggers.ts';
+import {
+  deletionOfRecords,
+  MYSQL_TABLES,
+  type MysqlTrigger,
+  triggerPrefix,
+} from './mysql-triggers.ts';
 import { writeSource } from './write-source.ts';
 
 export interface InstalledTrigger {
@@ -140,9 +146,14 @@ export async function discardRecords(connection: SqlConnection, reader: string):
   await connection.query('update coxswain_reader set done = least(done, -2) where id = ?', [
     reader,
   ]);
-  await avoidGapLocks(connection);
-  const records = 'delete c from coxswain_change c force index (reader) where reader = ?';
-  await connection.query(records, [reader]);
+  // One statement for all records would wait for each transaction that is writing one.
+  const committed = `select id from coxswain_change where reader = ? limit ${MAX_BATCH_RECORDS}`;
+  for (let isMore = true; isMore; ) {
+    const { rows } = await connection.query(committed, [reader]);
+    await avoidGapLocks(connection);
+    await connection.query(deletionOfRecords(rows.flat()));
+    isMore = rows.length === MAX_BATCH_RECORDS;
+  }
 }
 
 async function dropTriggers(

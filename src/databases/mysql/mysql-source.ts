@@ -59,7 +59,13 @@ import { avoidGapLocks, isReplica, readAccount, readServer, seesStorage } from '
 import { type MysqlTable, readMysqlTable } from './mysql-source-table.ts';
 import { LOCK_WAIT_TIMEOUT, objectToHiddenLocks } from './mysql-table-lock.ts';
 import { MysqlTableReader } from './mysql-table-reader.ts';
-import { GAP, MYSQL_TABLES, type MysqlTrigger, planTriggers } from './mysql-triggers.ts';
+import {
+  deletionOfRecords,
+  GAP,
+  MYSQL_TABLES,
+  type MysqlTrigger,
+  planTriggers,
+} from './mysql-triggers.ts';
 import { OtherReaders } from './other-readers.ts';
 import { STOP_WRITERS_OTHERWISE, writeOwnTables, writeSource } from './write-source.ts';
 
@@ -476,10 +482,7 @@ async function deleteRecords(
 ): Promise<void> {
   await avoidGapLocks(connection);
   await connection.query('start transaction read write');
-  // For a list of ids, the server may scan the table, and wait for records that are uncommitted.
-  await connection.query(`delete c
-    from json_table('[${ids.join()}]', '$[*]' columns (id bigint unsigned path '$')) x
-      straight_join coxswain_change c force index (primary) on c.id = x.id`);
+  await connection.query(deletionOfRecords(ids));
   // A leader that was replaced may come late.
   await connection.query(`update coxswain_reader set done = greatest(done, ${done}),
     seen_at = now() where id = '${reader}' and done >= 0`);

@@ -24,6 +24,13 @@ export const MYSQL_TABLES: readonly string[] = [
   key (reader, id)) engine = InnoDB`,
 ];
 
+/** For a plain list of ids, the server may scan the table, and wait for uncommitted records. */
+export function deletionOfRecords(ids: readonly unknown[]): string {
+  return `delete c
+    from json_table('[${ids.join()}]', '$[*]' columns (id bigint unsigned path '$')) x
+      straight_join coxswain_change c force index (primary) on c.id = x.id`;
+}
+
 /** In place of a table. The key of such a record lists the tables that must be copied. */
 export const GAP = '';
 

@@ -19,10 +19,11 @@ import { MysqlSource, type MysqlSourceOptions, readTriggerCursor } from '../mysq
 import { objectToHiddenLocks } from '../mysql-table-lock.ts';
 import { MysqlTableReader } from '../mysql-table-reader.ts';
 import { FormerTriggers } from './former-triggers.ts';
+import { IdleSnapshot } from './idle-snapshot.ts';
 import { LogBatches } from './log-batches.ts';
 import { type BinlogCursor, type LogProgress, readLogCursor } from './log-cursor.ts';
 import { findServerObstacles, objectTo } from './log-obstacles.ts';
-import { IdleSnapshot, LogRounds } from './log-rounds.ts';
+import { LogRounds } from './log-rounds.ts';
 import {
   type LogSettings,
   positionOf,
@@ -41,7 +42,7 @@ const VISIBILITY_TRIES = 4000;
 export class BinlogSource extends MysqlTableReader implements ChangeSource {
   readonly #options: MysqlSourceOptions;
   readonly #former: FormerTriggers;
-  readonly #snapshot = new IdleSnapshot();
+  readonly #snapshot: IdleSnapshot;
   /** An error if the log cannot be read. */
   #described: DescribedLog | CoxswainError | undefined;
   /** The result of `readDefinitions` before the tables were last found unchanged. */
@@ -58,6 +59,7 @@ export class BinlogSource extends MysqlTableReader implements ChangeSource {
   constructor(options: MysqlSourceOptions) {
     super(options);
     this.#options = options;
+    this.#snapshot = new IdleSnapshot(options.clock);
     this.#former = new FormerTriggers(options);
   }
 

@@ -11,6 +11,7 @@ import { databaseError } from '../../shared/database-error.ts';
 import { migratedSource } from '../../shared/source-errors.ts';
 import type { SqlConnection, SqlDatabase } from '../../shared/sql-database.ts';
 import { holdConnection } from '../../shared/transaction.ts';
+import type { IdleSnapshot } from './idle-snapshot.ts';
 import {
   addKey,
   addKeys,
@@ -63,21 +64,6 @@ const SNAPSHOT_MS = 10_000;
 const VISIBILITY_TRIES = 50;
 const NOW = `select ${INSTANCE}, concat(unix_timestamp(now(3)) * 1000)`;
 
-/** A transaction that has read nothing, and so holds no lock. It began just after the cursor. */
-export class IdleSnapshot {
-  connection: SqlConnection | undefined;
-  beganMs: number = Number.NEGATIVE_INFINITY;
-
-  replace(connection?: SqlConnection, beganMs: number = Number.NEGATIVE_INFINITY): void {
-    const old = this.connection;
-    [this.connection, this.beganMs] = [connection, beganMs];
-    old?.query('commit').then(
-      () => old.release(),
-      (error: Error) => old.release(error),
-    );
-  }
-}
-
 export class LogRounds {
   readonly #parts: LogRoundsParts;
   #from: LogProgress;
@@ -91,11 +77,11 @@ export class LogRounds {
 
   /** Begins the snapshot for the first round. It must precede the copies. */
   async begin(signal: AbortSignal): Promise<void> {
-    const { clock, database, snapshot } = this.#parts;
+    const { database, snapshot } = this.#parts;
     const opening = this.#openSnapshot(signal).catch((error: unknown) => {
       throw databaseError(database, error);
     });
-    snapshot.replace(await opening, clock.now());
+    snapshot.replace(await opening);
   }
 
   /** If the round has batches, `connection` is left in the snapshot for the first one. */
@@ -118,10 +104,10 @@ export class LogRounds {
       if (start !== undefined && end < start) throw new Error('the binary log has gone back');
       await tail.reach(end, signal);
       const transactions = tail.transactions.upTo(end);
-      const found = await this.#findKeys(connection, transactions);
+      const found = await snapshot.use(() => this.#findKeys(connection, transactions));
       signal.throwIfAborted();
       if (found.batches.length === 0) await connection.query('commit');
-      snapshot.replace(next, clock.now());
+      snapshot.replace(next);
       this.#advance(visible, seen, end);
       const { loggedMs = serverMs, receivedMs = clock.now() } = transactions[0] ?? {};
       const ageMs = Math.max(clock.now() - receivedMs, serverMs - loggedMs - 1000);
