@@ -1,6 +1,8 @@
 // The binary log as the source of changes: its rules, its refusals, and the move from triggers.
+import { CoxswainError } from 'coxswain';
 import { fromMysql2, type SqlDatabase, syncTables } from 'coxswain/databases';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import type { SqlResult } from '../../src/databases/shared/sql-database.ts';
 import { createMemoryTarget } from '../support/databases/followed.ts';
 import { type LoggedDatabase, openLogged } from '../support/databases/logged.ts';
 import { mariadb } from '../support/databases/mariadb.ts';
@@ -12,6 +14,11 @@ const FAMILY = `create table a (id int primary key);
   create table c (id int primary key, b int, foreign key (b) references b (id) on delete set null);
   insert into a values (1), (2); insert into b values (1, 1), (2, 2);
   insert into c values (1, 1), (2, 2)`;
+const TAGS = `create table tag (name varchar(9) primary key);
+  create table post_tag (tag varchar(9), post int, primary key (tag, post),
+    foreign key (tag) references tag (name) on update cascade on delete cascade);
+  insert into tag values ('a'), ('z'); insert into post_tag values ('a', 1), ('z', 1)`;
+const DOWN = new CoxswainError('ERR_DATABASE', 'the target is down', { retryable: true });
 const INSTALLED = `select trigger_name from information_schema.triggers
   where trigger_schema = database() union select table_name from information_schema.tables
   where table_schema = database() and table_name like 'coxswain%'`;
@@ -22,6 +29,23 @@ describe.skipIf(mariadb === undefined)('the binary log', () => {
     db = await openLogged(mariadb);
   });
   afterEach(() => db.close());
+
+  /** The database, with `around` wrapped around each statement of the stream. */
+  function intercept(
+    around: (text: string, query: () => Promise<SqlResult>) => Promise<SqlResult>,
+  ): SqlDatabase {
+    const plain = fromMysql2(db.openPool({}));
+    return {
+      ...plain,
+      connect: async () => {
+        const connection = await plain.connect();
+        return {
+          query: (text, values) => around(text, () => connection.query(text, values)),
+          release: (error) => connection.release(error),
+        };
+      },
+    };
+  }
 
   test('shows cascades through tables that are not replicated, without a copy', async () => {
     await db.run(FAMILY);
@@ -43,24 +67,106 @@ describe.skipIf(mariadb === undefined)('the binary log', () => {
     expect([rows('a'), rows('b'), copied()]).toEqual([['3'], ['2,3'], []]);
   });
 
+  describe.each([
+    ['renamed again', "update tag set name = 'c' where name = 'b'", ['c,1', 'z,1']],
+    ['deleted', "delete from tag where name = 'b'", ['z,1']],
+  ])('removes the key that a child had until its renamed parent was %s', (_, second, expected) => {
+    const first = "update tag set name = 'b' where name = 'a'";
+
+    test('if a round has read it', async () => {
+      await db.run(TAGS);
+      // The rename commits between the two snapshots of a round.
+      let [snapshots, read] = [Number.NEGATIVE_INFINITY, ''];
+      const from = intercept(async (text, query) => {
+        if (text.startsWith('start transaction') && ++snapshots === 2) await db.run(first);
+        const result = await query();
+        if (snapshots >= 2 && read === '' && /left join .*`post_tag`/s.test(text)) {
+          read = JSON.stringify(result.rows);
+          await db.run(second);
+        }
+        return result;
+      });
+      const { copied, rows, sync } = await db.start(['post_tag'], { from });
+      snapshots = 0;
+      await db.run("insert into tag values ('y')");
+      await sync.caughtUp();
+      await sync.caughtUp();
+      expect(read).toContain('"b","1"');
+      expect([rows('post_tag'), copied()]).toEqual([expected, []]);
+    });
+
+    test('if a copy has read it', async () => {
+      await db.run(TAGS);
+      let hasRenamed = false;
+      const from = intercept(async (text, query) => {
+        if (hasRenamed || !/`post`.*`post_tag`.* where .* limit \d\d/s.test(text)) return query();
+        hasRenamed = true;
+        await db.run(first);
+        return query().finally(() => db.run(second));
+      });
+      const { rows } = await db.start(['post_tag'], { from });
+      expect([hasRenamed, rows('post_tag')]).toEqual([true, expected]);
+    });
+  });
+
+  test('repeats a cascade that the target has refused while the cursor stood still', async () => {
+    await db.run(FAMILY);
+    // The server goes on reporting the same place as visible, as it does under constant commits.
+    let visible: SqlResult | undefined;
+    let [isHeld, isDown] = [false, false];
+    const from = intercept(async (text, query) => {
+      if (isHeld && text.includes('Ongoing_anonymous'))
+        return { ...(await query()), rows: [['1']] };
+      if (!text.includes('binlog\\_snapshot')) return query();
+      if (!isHeld || visible === undefined) visible = await query();
+      return visible;
+    });
+    const memory = createMemoryTarget();
+    const apply: typeof memory.sink.apply = (batch, signal) => {
+      if (!isDown) return memory.sink.apply(batch, signal);
+      [isHeld, isDown] = [false, false];
+      return Promise.reject(DOWN);
+    };
+    const target = { ...memory, sink: { ...memory.sink, apply } };
+    const { rows, sync } = await db.start(['b'], { from, target });
+    await db.run('insert into b values (3, 2)');
+    await sync.caughtUp();
+    [isHeld, isDown] = [true, true];
+    await db.run('delete from a where id = 1');
+    await sync.caughtUp();
+    expect([isDown, rows('b')]).toEqual([false, ['2,2', '3,2']]);
+  });
+
+  test('does not trust its snapshot after another process has continued the stream', async () => {
+    await db.run(FAMILY);
+    const memory = createMemoryTarget();
+    let isDown = false;
+    const apply: typeof memory.sink.apply = async (batch, signal) => {
+      if (!isDown) return memory.sink.apply(batch, signal);
+      isDown = false;
+      await db.run('insert into b values (4, 1)');
+      await (await db.start(['b'], { target: memory })).sync.close();
+      await db.run('delete from a where id = 1');
+      throw DOWN;
+    };
+    const target = { ...memory, sink: { ...memory.sink, apply } };
+    const { rows, sync } = await db.start(['b'], { target });
+    isDown = true;
+    await db.run('insert into b values (3, 2)');
+    await sync.caughtUp();
+    expect([isDown, rows('b')]).toEqual([false, ['2,2', '3,2']]);
+  });
+
   test('delivers transactions whole, whenever they commit', async () => {
     await db.run(`create table money (id int primary key, n int);
       insert into money values ${Array.from({ length: 200 }, (_, id) => `(${id}, 0)`)}`);
     // Before each statement of the stream, money moves from the first account to a fresh one.
     let [moves, isMoving] = [0, false];
-    const plain = fromMysql2(db.openPool({}));
-    const from: SqlDatabase = {
-      ...plain,
-      connect: async () => {
-        const connection = await plain.connect();
-        const query: typeof connection.query = async (text, values) => {
-          const move = `update money set n = n + if(id, 1, -1) where id in (0, ${moves + 1})`;
-          if (isMoving && ++moves < 200) await db.run(move);
-          return connection.query(text, values);
-        };
-        return { query, release: (error) => connection.release(error) };
-      },
-    };
+    const from = intercept(async (_, query) => {
+      const move = `update money set n = n + if(id, 1, -1) where id in (0, ${moves + 1})`;
+      if (isMoving && ++moves < 200) await db.run(move);
+      return query();
+    });
     const { rows, sync } = await db.start(['money'], { from });
     isMoving = true;
     for (let round = 0; round < 3; round++) {

@@ -1,10 +1,13 @@
 // Change data capture from the binary log of MariaDB and MySQL. The log gives the keys of changed
 // rows, and this source reads the current rows with these keys. It writes nothing to the database.
 import type {
+  Change,
   ChangedRows,
   ChangeSource,
   DescribeOptions,
   OpenedSource,
+  PageQuery,
+  RowKey,
   SourceDescription,
 } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
@@ -35,6 +38,7 @@ import {
 import { findTableObstacles, readLogLayouts, readLogTables } from './log-tables.ts';
 import type { BinlogTail } from './log-tail.ts';
 import { type DescribedLog, openLog } from './open-log.ts';
+import { RecentKeys } from './recent-keys.ts';
 
 /** About ten seconds. */
 const VISIBILITY_TRIES = 4000;
@@ -43,6 +47,7 @@ export class BinlogSource extends MysqlTableReader implements ChangeSource {
   readonly #options: MysqlSourceOptions;
   readonly #former: FormerTriggers;
   readonly #snapshot: IdleSnapshot;
+  readonly #recent = new RecentKeys(this.unreadable);
   /** An error if the log cannot be read. */
   #described: DescribedLog | CoxswainError | undefined;
   /** The result of `readDefinitions` before the tables were last found unchanged. */
@@ -52,6 +57,8 @@ export class BinlogSource extends MysqlTableReader implements ChangeSource {
   #batches: LogBatches | undefined;
   /** The snapshot serves a sink that has stored this, or more. Undefined within a round. */
   #delivered: LogProgress | undefined;
+  /** Whether the sink may lack the last batch, and yet have its cursor, which has not moved. */
+  #isInDoubt = false;
   /** The source that a stream has had so far, until its last records have been read. */
   #triggers: MysqlSource | undefined;
   #isRemovalDue = false;
@@ -134,7 +141,7 @@ export class BinlogSource extends MysqlTableReader implements ChangeSource {
     const { graph, settings, tables } = described;
     const place = { from: cursor.binlog, checked: positionOf(cursor.checked) };
     const parts = { database, clock, settings, graph, tail, snapshot: this.#snapshot };
-    const rounds = new LogRounds({ ...parts, ...place });
+    const rounds = new LogRounds({ ...parts, ...place, tables, recent: this.#recent });
     [this.#cursor, this.#tail, this.#delivered] = [cursor, tail, cursor.binlog];
     this.#batches = new LogBatches(rounds, tables, this.unreadable);
     this.#isRemovalDue = true;
@@ -144,8 +151,11 @@ export class BinlogSource extends MysqlTableReader implements ChangeSource {
 
   #continues(stored: LogProgress | undefined): boolean {
     const delivered = this.#delivered;
-    if (stored === undefined || delivered?.server !== stored.server) return false;
-    return positionOf(stored) >= positionOf(delivered);
+    if (this.#isInDoubt || stored === undefined) return false;
+    if (delivered?.server !== stored.server) return false;
+    // If another process has read further, the target may have children that the snapshot lacks.
+    const read = positionOf(openCursor(this.#cursor).binlog);
+    return positionOf(delivered) <= positionOf(stored) && positionOf(stored) <= read;
   }
 
   #write(cursor: BinlogCursor = openCursor(this.#cursor)): string {
@@ -154,6 +164,8 @@ export class BinlogSource extends MysqlTableReader implements ChangeSource {
   }
 
   async read(signal: AbortSignal): Promise<ChangedRows> {
+    // The sink has stored the last batch, or else the source would have been opened again.
+    this.#isInDoubt = false;
     if (this.#triggers !== undefined) return this.#readRecords(this.#triggers, signal);
     if (this.#isRemovalDue) await this.#removeTriggers(signal);
     const { database, logger } = this.#options;
@@ -173,14 +185,34 @@ export class BinlogSource extends MysqlTableReader implements ChangeSource {
       return shape.name;
     });
     const isEmpty = batch.changes.length + incomplete.length === 0;
+    const from = positionOf(openCursor(this.#cursor).binlog);
+    this.#isInDoubt = !isEmpty && to !== undefined && positionOf(to) <= from;
     this.#delivered = isEmpty && to !== undefined ? (before ?? to) : to;
     if (to !== undefined) this.#cursor = { ...openCursor(this.#cursor), binlog: to };
+    this.#remember(batch.changes);
     return { ...batch, incomplete, to: this.#write() };
+  }
+
+  override async readPage(query: PageQuery, signal: AbortSignal): Promise<readonly Change[]> {
+    return this.#remember(await super.readPage(query, signal));
+  }
+
+  override async readRows(
+    keys: readonly RowKey[],
+    signal: AbortSignal,
+  ): Promise<readonly Change[]> {
+    return this.#remember(await super.readRows(keys, signal));
+  }
+
+  #remember(changes: readonly Change[]): readonly Change[] {
+    this.#recent.add(this.tables, changes);
+    return changes;
   }
 
   /** A complete batch of the triggers has all that was committed before the place in the log. */
   async #readRecords(triggers: MysqlSource, signal: AbortSignal): Promise<ChangedRows> {
     const batch = await triggers.read(signal);
+    this.#remember(batch.changes);
     if (!batch.isComplete) return batch;
     await triggers.checkLayout(signal);
     const formerReader = readTriggerCursor(batch.to)?.mysqlReader;

@@ -11,6 +11,7 @@ import { databaseError } from '../../shared/database-error.ts';
 import { migratedSource } from '../../shared/source-errors.ts';
 import type { SqlConnection, SqlDatabase } from '../../shared/sql-database.ts';
 import { holdConnection } from '../../shared/transaction.ts';
+import type { MysqlTable } from '../mysql-source-table.ts';
 import type { IdleSnapshot } from './idle-snapshot.ts';
 import {
   addKey,
@@ -37,6 +38,7 @@ import {
 import type { BinlogTail } from './log-tail.ts';
 import type { LoggedTransaction } from './log-transactions.ts';
 import type { TouchedRow } from './logged-keys.ts';
+import type { RecentKeys } from './recent-keys.ts';
 
 export interface BinlogRound {
   readonly batches: LoggedKeys[];
@@ -51,7 +53,10 @@ export interface LogRoundsParts {
   readonly clock: Clock;
   readonly settings: LogSettings;
   readonly graph: TableGraph;
+  /** The replicated ones. */
+  readonly tables: readonly MysqlTable[];
   readonly tail: BinlogTail;
+  readonly recent: RecentKeys;
   readonly snapshot: IdleSnapshot;
   readonly from: LogProgress;
   /** The gaps up to here have caused their copies. */
@@ -86,13 +91,15 @@ export class LogRounds {
 
   /** If the round has batches, `connection` is left in the snapshot for the first one. */
   async next(connection: SqlConnection, signal: AbortSignal): Promise<BinlogRound> {
-    const { clock, graph, settings, snapshot, tail } = this.#parts;
+    const { clock, graph, recent, settings, snapshot, tail } = this.#parts;
     const serverMs = await this.#checkServer(connection);
     const from = this.#from;
     const start = from.server === serverOf(settings) ? positionOf(from) : undefined;
     const isFresh = graph.links.length === 0 || clock.now() - snapshot.beganMs < SNAPSHOT_MS;
     if (isFresh && start === positionOf(await readLogEnd(connection, settings))) {
       await tail.reach(start, signal);
+      // Nothing has changed since the snapshot began, so it has all rows that were read.
+      recent.clear();
       return { batches: [], gaps: new Map(), to: from, ageMs: 0 };
     }
     const visible = await readVisibleEnd(connection, settings, VISIBILITY_TRIES);
@@ -108,6 +115,7 @@ export class LogRounds {
       signal.throwIfAborted();
       if (found.batches.length === 0) await connection.query('commit');
       snapshot.replace(next);
+      recent.clear();
       this.#advance(visible, seen, end);
       const { loggedMs = serverMs, receivedMs = clock.now() } = transactions[0] ?? {};
       const ageMs = Math.max(clock.now() - receivedMs, serverMs - loggedMs - 1000);
@@ -151,12 +159,13 @@ export class LogRounds {
     connection: SqlConnection,
     transactions: readonly LoggedTransaction[],
   ): Promise<Pick<BinlogRound, 'batches' | 'gaps'>> {
-    const { checked, database, graph, snapshot } = this.#parts;
+    const { checked, database, graph, recent, snapshot, tables } = this.#parts;
     const logged = transactions.flatMap(({ end, gaps }) => (end > checked ? gaps : []));
     const altered = logged.find(({ kind }) => kind !== 'written');
     if (altered) throw migratedSource(database, `table ${altered.table} may have been altered`);
     const gaps = spreadGaps(graph, logged);
     const batches: LoggedKeys[] = [];
+    const unchecked = new Set(tables);
     for (const rows of intoBatches(transactions)) {
       const [keys, roots]: [LoggedKeys, LoggedKeys] = [new Map(), new Map()];
       for (const { effect, key, table } of rows) {
@@ -165,6 +174,8 @@ export class LogRounds {
       }
       batches.push(keys);
       if (roots.size === 0) continue;
+      const parents = rows.flatMap(({ effect, table }) => (effect === 'cascade' ? table : []));
+      const below = tablesBelow(graph, parents);
       // The old snapshot has the children that were, and the present has their new keys.
       let reason = 'a cascade may have changed it while the stream was not reading';
       try {
@@ -172,14 +183,15 @@ export class LogRounds {
         if (old !== undefined) {
           addKeys(keys, await readDescendants(old, graph, roots));
           addKeys(keys, await readDescendants(connection, graph, roots));
+          const due = tables.filter((table) => below.has(table.name) && unchecked.delete(table));
+          addKeys(keys, await recent.findGone(connection, due));
           continue;
         }
       } catch (error) {
         reason = `the rows of a cascade cannot be read: ${reasonOf(error)}`;
         snapshot.replace();
       }
-      const parents = rows.flatMap(({ effect, table }) => (effect === 'cascade' ? table : []));
-      for (const table of tablesBelow(graph, parents)) gaps.set(table, reason);
+      for (const table of below) gaps.set(table, reason);
     }
     return { batches, gaps };
   }
