@@ -47,7 +47,7 @@ export const SITES: readonly Mutant[] = [
     edits: [
       {
         file: 'src/sync/protocol/scans/infer-deletions.ts',
-        find: 'knowsWithRanges(page.versionVector, ranges, local)',
+        find: 'knowsWithRanges(versionVector, ranges, local)',
         replace: 'true',
       },
     ],
@@ -71,8 +71,8 @@ export const SITES: readonly Mutant[] = [
     edits: [
       {
         file: 'src/kv/state/retention.ts',
-        find: 'epochs.cluster !== undefined && !isForgotten',
-        replace: "epochs.cluster === '' && !isForgotten",
+        find: 'epochs.cluster !== undefined &&',
+        replace: "epochs.cluster === '' &&",
       },
     ],
   },
