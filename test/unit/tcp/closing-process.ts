@@ -4,8 +4,11 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { TcpTransport } from 'coxswain/tcp';
 import { freePort, identity } from '../../support/tcp/members.ts';
 
+// Whether a call fails before the close is a race, and so is its warning.
+const logger = { debug() {}, info() {}, warn() {}, error: console.error };
+
 for (const secret of [undefined, 'a secret that nobody could ever guess']) {
-  const options = secret === undefined ? {} : { secret };
+  const options = secret === undefined ? { logger } : { logger, secret };
   const transports = [new TcpTransport(options), new TcpTransport(options)];
   const members = await Promise.all(
     ['a', 'b'].map(async (id) => ({ id, address: `127.0.0.1:${await freePort()}` })),
