@@ -81,6 +81,8 @@ test.each(TABLES)('each path admits exactly the tokens with its right, by %s', a
     ['GET /v1/leader', ADMIN],
     ['POST /v1/leader', ADMIN, '{"to":"z"}'],
     ['GET /v1/backup', ADMIN],
+    ['GET /v1/peers', ADMIN],
+    ['POST /v1/peers', ADMIN],
     ['GET /v1/devices', ADMIN],
     ['POST /v1/devices', ADMIN],
     ['DELETE /v1/devices/till', ADMIN],
