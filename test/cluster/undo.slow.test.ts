@@ -56,7 +56,8 @@ test('update and a transaction keep the deadline with keepTtl, and only then', a
 
 test('an import makes a temporary key with the same value permanent', async () => {
   const { cluster, keys, run } = await timed();
-  await run(keys.set('a', 1, { ttlMs: 5000 }));
+  // The clock runs on while the import loads its parser.
+  await run(keys.set('a', 1, { ttlMs: 3_600_000 }));
   const file = {
     proposer: cluster.proposer,
     namespace: 'shop',

@@ -19,7 +19,11 @@ export interface StateOverview {
    * Counts the users' deleted keys without pins, and finds the latest deletion. With `areHeld`,
    * only those that are kept as tombstones for other sites. It visits every key.
    */
-  deletions(areHeld: boolean): { readonly count: number; readonly revision: number };
+  deletions(areHeld: boolean): {
+    readonly count: number;
+    readonly revision: number;
+    readonly namespaces: ReadonlySet<string>;
+  };
 }
 
 /** @internal */
@@ -39,7 +43,7 @@ export function overviewOf(state: KvState): StateOverview {
 
 function deletionsOf(state: KvState, areHeld: boolean): ReturnType<StateOverview['deletions']> {
   const { pins, rows } = state;
-  const found = { count: 0, revision: 0 };
+  const found = { count: 0, revision: 0, namespaces: new Set<string>() };
   for (const id of rows.allIds()) {
     if (!rows.table.isDeleted(id)) continue;
     const { namespace, revision } = rows.latest(id);
@@ -47,6 +51,7 @@ function deletionsOf(state: KvState, areHeld: boolean): ReturnType<StateOverview
     if (areHeld && revision > state.floorOf(namespace)) continue;
     if (pins.size > 0 && pins.has(rows.latest(id).name)) continue;
     found.count++;
+    found.namespaces.add(namespace);
     found.revision = Math.max(found.revision, revision);
   }
   return found;
