@@ -9,9 +9,8 @@ import {
   printTable,
 } from '../../host/argument-parser/index.ts';
 import { versionJson } from '../../http/internal.ts';
-import { byteValues } from '../../kv/index.ts';
 import { visibleName } from '../../lib/visible.ts';
-import { ConflictStore, type StoredConflict } from '../../sync/index.ts';
+import type { StoredConflict } from '../../sync/index.ts';
 import { siteNameOf, type Version } from '../../versions/index.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
 import { jsonOf, preview, printableLines, textOf } from '../output.ts';
@@ -33,7 +32,8 @@ export const conflicts: CliCommand = {
     if (id !== undefined && call.has('open'))
       throw new CommandUsageError('use either --id or --open, not both');
     return withClient(call, async (proposer): Promise<undefined> => {
-      const store = new ConflictStore({ proposer, namespace, codec: byteValues() });
+      const { openConflicts } = await import('./open-conflicts.ts');
+      const store = openConflicts(proposer, namespace);
       if (id !== undefined) return show(call, id, await store.get(id));
       let isEmpty = true;
       async function* listed(): AsyncGenerator<ShownConflict> {
