@@ -114,12 +114,19 @@ export class Chronicle {
   #isRight({ content, createdBy, key, kind, reason, rolledBackTo, version }: Text): boolean {
     const history = this.#historyOf(key);
     // When a lease ends, it deletes the keys that were written with it and not written again.
-    if (createdBy.startsWith('lease ') && history.at(-1)?.labels?.['lease'] !== createdBy)
+    if (createdBy.startsWith('lease ') && leaseOf(history, history.length) !== createdBy)
       return false;
     const old = history[(rolledBackTo ?? 0) - 1];
     const expected = kind === 'write' ? reason : kind === 'rollback' ? old?.content : undefined;
     return version === history.length + 1 && content === expected;
   }
+}
+
+/** A rollback has the lease of the version that it writes again. */
+function leaseOf(history: readonly Text[], version: number): string | undefined {
+  const text = history[version - 1];
+  if (text?.rolledBackTo === undefined) return text?.labels?.['lease'];
+  return leaseOf(history, text.rolledBackTo);
 }
 
 function decoded(version: Version): Text {
