@@ -6,7 +6,8 @@ import type mysql from 'mysql2/promise';
 import { formatNumber, formatRatio } from '../report/numbers.ts';
 import { median, medianRatio } from '../report/statistics.ts';
 import type { Cell, Table } from '../report/table.ts';
-import { type TriggerLoad, UPDATES, withMysql } from './measure-triggers.ts';
+import { type Application, startApplication } from './application.ts';
+import { type TriggerLoad, withMysql } from './measure-triggers.ts';
 import type { ServerPair } from './server-pair.ts';
 
 /** Each has a table of that name. */
@@ -22,6 +23,8 @@ export interface CaptureCost {
 
 /** At most how many times as long the application's updates are to take with the log. */
 const SLOWDOWN_TO_REACH = 1.15;
+/** The worst case, and no application's: without round trips, the server commits all the time. */
+const IN_PROCEDURE = 'single updates in a stored procedure';
 const CATCHING_UP = 'catching up, CPU of the server and Node.js';
 const THREAD = {
   mariadb: 'select tid from information_schema.processlist where id = connection_id()',
@@ -45,10 +48,10 @@ export async function measureCaptures(
       if (known === undefined) costs.push(cost);
       cost.times[capture].push(ms);
     };
-    const work = async (pool: mysql.Pool) => {
-      const application = await pool.getConnection();
+    const work = async (pool: mysql.Pool, address: mysql.ConnectionOptions) => {
+      const application = await startApplication(address);
       const measuring = measure(pool, application, THREAD[kind], fromPg(pair.to), load, record);
-      await measuring.finally(() => application.release());
+      await measuring.finally(() => application.stop());
     };
     await withMysql(kind, work).finally(() => pair.drop());
   }
@@ -66,13 +69,13 @@ function threadCpuMs(thread: string): number {
 
 async function measure(
   pool: mysql.Pool,
-  application: mysql.PoolConnection,
+  application: Application,
   findThread: string,
   to: ReturnType<typeof fromPg>,
   { rounds, rows, singles }: TriggerLoad,
   record: (work: string, capture: Capture, ms: number) => void,
 ): Promise<void> {
-  const thread = String((await application.query({ sql: findThread, rowsAsArray: true }))[0]);
+  const thread = String((await application.run([findThread])).rows);
   const totalCpuMs = () => {
     const { system, user } = process.cpuUsage();
     const threads = readdirSync(`/proc/${thread}/task`).map(threadCpuMs);
@@ -82,7 +85,6 @@ async function measure(
   for (const table of CAPTURES) {
     await pool.query(`create table \`${table}\` (id integer primary key, n integer, name text)`);
     await pool.query(`insert into \`${table}\` values ${values}`);
-    // The server runs the loop, because the stream shares this process.
     await pool.query(`create procedure single_${table}() begin declare i int default 0;
       while i < ${singles} do update \`${table}\` set n = n + 1 where id = i; set i = i + 1;
       end while; end`);
@@ -98,21 +100,22 @@ async function measure(
   for (let round = 0; round <= rounds; round++) {
     const note: typeof record = round === 0 ? () => undefined : record;
     for (const capture of CAPTURES) {
-      const statements = {
-        single: `call single_${capture}()`,
-        bulk: `update \`${capture}\` set n = n + 1`,
+      const bulk = `update \`${capture}\` set n = n + 1`;
+      const works = {
+        'single updates': Array.from({ length: singles }, (_, id) => `${bulk} where id = ${id}`),
+        [IN_PROCEDURE]: [`call single_${capture}()`],
+        'bulk updates': [bulk],
       };
       const sync = await start(capture);
-      for (const update of UPDATES) {
-        const [beganMs, cpuMs] = [performance.now(), threadCpuMs(thread)];
-        await application.query(statements[update]);
-        note(`${update} updates, elapsed`, capture, performance.now() - beganMs);
-        note(`${update} updates, CPU of their session`, capture, threadCpuMs(thread) - cpuMs);
+      for (const [work, statements] of Object.entries(works)) {
+        const cpuMs = threadCpuMs(thread);
+        note(`${work}, elapsed`, capture, (await application.run(statements)).ms);
+        note(`${work}, CPU of their session`, capture, threadCpuMs(thread) - cpuMs);
         await sync?.caughtUp();
       }
       if (sync === undefined) continue;
       await sync.close();
-      for (const update of UPDATES) await application.query(statements[update]);
+      await application.run([...works[IN_PROCEDURE], bulk]);
       const beforeMs = totalCpuMs();
       const resumed = await start(capture);
       note(CATCHING_UP, capture, totalCpuMs() - beforeMs);
@@ -139,7 +142,8 @@ export function capturesTable(
     rows: costs.map(({ database, times, work }) => {
       const isCatchingUp = work === CATCHING_UP;
       const ratio = medianRatio(times.binlog, isCatchingUp ? times.triggers : times.plain);
-      const limit = isCatchingUp ? (database === 'MySQL' ? 1 : undefined) : SLOWDOWN_TO_REACH;
+      const hasTarget = isCatchingUp ? database === 'MySQL' : !work.startsWith(IN_PROCEDURE);
+      const limit = hasTarget ? (isCatchingUp ? 1 : SLOWDOWN_TO_REACH) : undefined;
       const text = formatRatio(ratio);
       const judged: string | Cell = limit ? { text, tone: ratio <= limit ? 'good' : 'bad' } : text;
       const medians = CAPTURES.map((each) =>

@@ -70,19 +70,17 @@ function sourceOf(pool: mysql.Pool): Source {
 
 export async function withMysql(
   kind: MysqlKind,
-  work: (pool: mysql.Pool) => Promise<void>,
+  work: (pool: mysql.Pool, address: mysql.ConnectionOptions) => Promise<void>,
 ): Promise<void> {
   const program = findMysqlProgram(kind);
   if (program === undefined) return;
   const { port, stop } = await startMysql(kind, program);
   const address = { host: '127.0.0.1', port, user: 'root' };
-  const [admin, pool] = [
-    mysql.createPool(address),
-    mysql.createPool({ ...address, database: 'bench' }),
-  ];
+  const inDatabase = { ...address, database: 'bench' };
+  const [admin, pool] = [mysql.createPool(address), mysql.createPool(inDatabase)];
   try {
     await admin.query('create database bench');
-    await work(pool);
+    await work(pool, inDatabase);
   } finally {
     await Promise.all([admin.end(), pool.end()]).finally(stop);
   }
