@@ -65,6 +65,7 @@ export class SilenceTimeout {
     else if (this.#answer !== 'in-time')
       this.#intervalMs = Math.max(this.#intervalMs, nowMs - lastMs);
     this.#lastRequestMs = nowMs;
+    this.#endQuestion();
     this.#answer = undefined;
     this.#expect();
   }
@@ -74,9 +75,7 @@ export class SilenceTimeout {
     const { failureDetector, onChange, peer, site } = this.#parts;
     const question = this.#question;
     if (question === undefined || !hasSilenceEnded(site, peer, question.revision)) return;
-    this.close();
-    this.#answer = site.clock.now() <= question.dueMs ? 'in-time' : 'late';
-    if (this.#answer === 'in-time') this.#patience = PATIENCE_AFTER_MOVE;
+    this.#answer = this.#endQuestion() ? 'in-time' : 'late';
     failureDetector.recordContact();
     onChange();
   }
@@ -85,6 +84,14 @@ export class SilenceTimeout {
     this.#cancelLoss?.();
     this.#cancelQuestion?.();
     this.#question = undefined;
+  }
+
+  /** The peer has called this member or another one. True if a question was answered in time. */
+  #endQuestion(): boolean {
+    const isInTime = this.#parts.site.clock.now() <= (this.#question?.dueMs ?? -Infinity);
+    if (isInTime) this.#patience = PATIENCE_AFTER_MOVE;
+    this.close();
+    return isInTime;
   }
 
   #expect(): void {

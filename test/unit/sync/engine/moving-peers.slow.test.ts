@@ -138,3 +138,17 @@ test('a peer that skips each member for minutes is asked for only once by each',
   expect(events).toEqual([]);
   expect(revision() - before).toBeLessThanOrEqual(3 * 2);
 });
+
+test('a member whose turn always comes just after its question asks only once', async () => {
+  const { balancer, clock, events, home, other, revision } = await open();
+  let turnMs = Number.NEGATIVE_INFINITY;
+  balancer.next = () => {
+    if (clock.now() - turnMs <= 2 * MINUTE) return home;
+    turnMs = clock.now();
+    return other;
+  };
+  const before = revision();
+  await clock.advance(20 * MINUTE);
+  expect(events).toEqual([]);
+  expect(revision() - before).toBe(2);
+});
