@@ -24,7 +24,8 @@ export type ErrorCode =
    */
   | 'ERR_INVALID_OPTION'
   /**
-   * A schema of yours has refused the input of a call or the value of a key, or has thrown.
+   * A schema of yours has refused the input of a call or the value of a key, or has thrown. Or the
+   * call's idempotency key was used for another command or input.
    *
    * - `not-applied`: The message names each path and what is wrong there. In the process that has
    *   run the schema, `cause` is the list of its issues, or what it has thrown.
@@ -151,10 +152,11 @@ export type ErrorCode =
   /**
    * A session has retried a command that was applied, but no member at hand has its result any
    * more. A state machine with `lastApplied` keeps the effects of a command over a restart, but not
-   * its result. A purge removes the results of all earlier commands.
+   * its result. A purge removes the results of all earlier commands, also those that were kept for
+   * an idempotency key.
    *
-   * - `applied`: The command was applied once, at `index`. Do not send it again; read the state
-   *   instead.
+   * - `applied`: The command was applied once, in a session at `index`. Do not send it again; read
+   *   the state instead.
    */
   | 'ERR_RESULT_LOST'
   /**

@@ -26,6 +26,7 @@ export type {
   CommandContext,
   CommandHandler,
   CommandHandlers,
+  CommandOptions,
   ContextBySide,
   DefinedMachine,
   GivenContext,
@@ -116,6 +117,7 @@ export {
 } from './effects/outbox/outbox-messages.ts';
 export { chosenDelayOf, RetryAfterError } from './effects/outbox/retry-after-error.ts';
 export { type FiredFunction, serveOutbox } from './effects/outbox/serve-outbox.ts';
+export { wallTimeOf } from './effects/timers.ts';
 export {
   callOf,
   DESCRIBE,
@@ -125,6 +127,7 @@ export {
   isCall,
   isQuery,
   isWithheld,
+  keyOfCall,
   kindOfCall,
   kindOfReply,
   libraryCommand,

@@ -8,6 +8,8 @@ interface Timer {
 
 /** The most rounds of callbacks in one call of `settle`. */
 const MAX_ROUNDS = 100_000;
+/** The end of a skip passes as usual, so that a cluster has a leader again, and has caught up. */
+const WAKING_MS = 10_000;
 
 /**
  * A `Clock` that only advances when the test says so.
@@ -78,6 +80,17 @@ export class ManualClock implements Clock {
     }
     // Two callers may move the clock at once.
     this.#nowMs = Math.max(this.#nowMs, target);
+  }
+
+  /**
+   * Moves the clock on by `ms`, at a cost that does not grow with `ms`. Only the last ten seconds
+   * pass as in `advance`. The time before them passes at once, as if every process had been paused:
+   * the timers that were due then fire late, and leases expire.
+   */
+  async skip(ms: number): Promise<void> {
+    await this.settle();
+    this.#nowMs += Math.max(0, ms - WAKING_MS);
+    await this.advance(Math.min(ms, WAKING_MS));
   }
 
   /**

@@ -8,6 +8,7 @@ import { hasMoreValues } from '../../lib/count-values.ts';
 import { findInexactNumber } from '../../lib/json-numbers.ts';
 import { explainJson } from '../../lib/json-syntax.ts';
 import {
+  type CommandOptions,
   NotWhole,
   readTypedInput,
   replyToError,
@@ -66,7 +67,7 @@ export async function callMachine(exchange: ApiExchange): Promise<OutgoingRespon
   const named = callOf(exchange);
   const { call, isCommand, machine } = named;
   const query = new QueryParameters(exchange, isCommand ? ['typed'] : ['consistency', 'typed']);
-  const options = query.readOptions();
+  const options = { ...query.readOptions(), ...idempotencyOf(exchange, named) };
   const isTyped = query.isOn('typed');
   const input = await readInput(exchange, isTyped);
   if (machine.hasSchema?.(call) === true) requireCheckable(input);
@@ -89,6 +90,23 @@ export async function callMachine(exchange: ApiExchange): Promise<OutgoingRespon
     if (!(error instanceof NotJson)) throw error;
     return notJsonResponse(named, error.message);
   }
+}
+
+/** A query needs no key. The header may have the key in quotes, as a structured field (RFC 9651). */
+function idempotencyOf({ request }: ApiExchange, named: NamedCall): CommandOptions {
+  const header = request.headers['idempotency-key'];
+  if (header === undefined || !named.isCommand) return {};
+  if (named.machine.handWritten !== undefined) {
+    throw badRequest(
+      `${named.subject}: a machine that is written by hand takes no Idempotency-Key`,
+    );
+  }
+  const text = String(header);
+  const [, quoted] = /^"((?:[ !#-[\]-~]|\\["\\])*)"$/.exec(text) ?? [];
+  if (quoted !== undefined) return { idempotencyKey: quoted.replace(/\\(.)/g, '$1') };
+  // Node.js joins repeated headers with a comma and a space, and decodes other bytes as Latin-1.
+  if (/^[!#-~]+$/.test(text)) return { idempotencyKey: text };
+  throw badRequest('Idempotency-Key is one key of visible ASCII characters, or one in quotes');
 }
 
 function typedJson(value: unknown, root: string): string {

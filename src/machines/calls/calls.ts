@@ -20,6 +20,8 @@ import {
 } from '../definition/input-checks.ts';
 import {
   DESCRIBE,
+  KEYS_NOT_ACTIVE,
+  keyOfCall,
   type MachineCall,
   type MachineDescription,
   type MachineReply,
@@ -115,16 +117,25 @@ class MachineCaller {
     return !this.#takesRaw && this.#clock.now() >= this.#rawDueMs;
   }
 
+  /** A command with an idempotency key is refused only after a fresh answer. */
+  #mustAskForRaw({ raw }: CheckedCall): boolean {
+    return this.#isRawUnknown || (!this.#takesRaw && this.#canRead && keyOfCall(raw) !== undefined);
+  }
+
   /** The usual call is no async function, which would add a tenth to its cost. */
   readonly command = (call: CheckedCall, options?: WaitOptions): Promise<unknown> => {
     const name = nameOfCall(call.parsed);
     const since = sinceOfCall(call.parsed);
     const isKnown = !this.#canRead || (since <= this.#version && this.#commands.has(name));
-    const mustWait = this.#order.isBusy || this.#isRawUnknown || this.#isBehindBlocked(since);
+    const mustWait =
+      this.#order.isBusy || this.#mustAskForRaw(call) || this.#isBehindBlocked(since);
     return isKnown && !mustWait ? this.#send(call, options) : this.#sendInOrder(call, options);
   };
 
   #send({ parsed, raw }: CheckedCall, options: WaitOptions | undefined): Promise<unknown> {
+    if (!this.#takesRaw && keyOfCall(raw) !== undefined) {
+      return new Promise(() => openReply(nameOfCall(raw), KEYS_NOT_ACTIVE));
+    }
     const call = this.#takesRaw ? raw : parsed;
     const proposed = this.#target.propose(call, options);
     return proposed.then(({ index, result }) =>
@@ -150,7 +161,8 @@ class MachineCaller {
     };
     const isBlocked = since > this.#version && this.#hasWaitedInVain;
     const prepare = async (earlier: Promise<unknown>) => {
-      if (!this.#commands.has(name) || this.#isRawUnknown) await this.#checkCommand(name, given);
+      if (!this.#commands.has(name) || this.#mustAskForRaw(call))
+        await this.#checkCommand(name, given);
       await (isBlocked ? inTime(name, earlier, left(), clock) : awaitVersion(earlier));
     };
     const send = async () => {

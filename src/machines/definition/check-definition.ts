@@ -61,6 +61,7 @@ export interface CheckedDefinition {
   readonly queries: ReadonlyMap<string, NamedFunction>;
   readonly timers: ReadonlyMap<string, NamedFunction>;
   readonly outbox: ReadonlyMap<string, CheckedMessage>;
+  readonly idempotencyTtlMs: number;
   readonly version: number;
   /** True if it, or an earlier definition, says so. That mattered up to 0.8.0. */
   readonly strict?: boolean | undefined;
@@ -78,6 +79,7 @@ export const DEFINITION: unique symbol = Symbol.for('coxswain.definition');
 export const REUSED: unique symbol = Symbol.for('coxswain.reused');
 
 const MAX_NAME_BYTES = 255;
+const DAY_MS = 86_400_000;
 const MAX_VERSION = 0xffff;
 const HANDLERS: Rule = { accepted: 'a plain object of functions', accepts: isPlainObject };
 const SYNCHRONOUS: Rule = {
@@ -125,6 +127,7 @@ export function checkDefinition(definition: unknown): CheckedDefinition {
     queries: HANDLERS,
     timers: HANDLERS,
     outbox: { ...HANDLERS, accepted: 'a plain object of messages' },
+    idempotencyTtlMs: wholeNumber(1, 3660 * DAY_MS),
     version: wholeNumber(1, MAX_VERSION),
     migrate: SYNCHRONOUS,
     previous: PREVIOUS,
@@ -165,7 +168,9 @@ export function checkDefinition(definition: unknown): CheckedDefinition {
   const rules = ownRules && { ...ownRules, defaults };
   const parts = { state, commands, queries, timers, outbox, migrate, rules, defaults };
   const strict = given.strict ?? (typeof previous === 'object' && previous.strict);
-  return withRelease({ ...parts, version, previous, strict });
+  const inheritedMs = typeof previous === 'object' ? previous.idempotencyTtlMs : DAY_MS;
+  const { idempotencyTtlMs = inheritedMs } = given;
+  return withRelease({ ...parts, idempotencyTtlMs, version, previous, strict });
 }
 
 /** Throws ERR_INVALID_OPTION for a machine from another release of this package. */

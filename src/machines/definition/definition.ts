@@ -99,33 +99,49 @@ export interface CommandContext<A = SetTimer> extends ApplyContext {
 }
 
 /**
- * The context that a machine gives to its functions, which always has `wallMs` and `enqueue`. Use
- * it for a function that is declared apart from `defineMachine`, and needs one of them. A
- * `CommandContext` asks for neither, so that a test can leave them out.
+ * The context that a machine gives to its functions, which always has `wallMs`, `at` and `enqueue`.
+ * Use it for a function that is declared apart from `defineMachine`, and needs one of them. A
+ * `CommandContext` asks for none, so that a test can leave them out.
  *
  * @category Defined machines
  */
-export interface GivenContext<A = SetTimer, E = Enqueue> extends CommandContext<A> {
+export interface GivenContext<
+  A = SetTimer,
+  E = Enqueue,
+  D = SetTimer<string, unknown, Date | number>,
+> extends CommandContext<A> {
   readonly wallMs: number;
   /**
-   * `enqueue(name, input, { key })` adds a message with a copy of `input` to the outbox, where
-   * `cluster.consume` finds it. It returns the message's id, which no other message ever has.
+   * `at(date, name, input)` is like `after`, but takes a `Date` or ms since 1970. The timer never
+   * fires before `wallMs` has reached that date, even if a clock is set. A past date is due at once.
+   */
+  readonly at: D;
+  /**
+   * Cancels a timer, or a message that waits for an attempt or is dead. Returns false if there is
+   * none, or if the message's handler is running.
+   */
+  readonly cancel: (id: number | string | undefined) => boolean;
+  /**
+   * `enqueue(name, input, { key, id })` adds a message with a copy of `input` to the outbox, where
+   * `cluster.consume` finds it. It returns the message's id, by default one that no other message
+   * ever has.
    *
-   * Throws ERR_INVALID_OPTION for a name that `outbox` lacks, ERR_COMMAND_ENCODING for an input
-   * that cannot be saved, and ERR_COMMAND_TOO_LARGE for one that takes more than 2 MiB.
+   * Throws ERR_INVALID_OPTION for a name that `outbox` lacks or an id that another message has,
+   * ERR_COMMAND_ENCODING for an input that cannot be saved, and ERR_COMMAND_TOO_LARGE for one that
+   * takes more than 2 MiB.
    */
   readonly enqueue: E;
 }
 
 /**
- * The type of `context.after`, for the timers `T` with the names `N`.
+ * The type of `context.after` and `context.at`, for the timers `T` with the names `N`.
  *
  * @category Defined machines
  */
-export type SetTimer<N extends string = string, T = unknown> = <
+export type SetTimer<N extends string = string, T = unknown, When = number> = <
   K extends N | ([N] extends [never] ? 'declare this timer in the timers of the machine' : never),
 >(
-  delayMs: number,
+  when: When,
   name: K,
   ...input: K extends keyof T ? InputOf<T[K]> : [input?: unknown]
 ) => number;
@@ -213,13 +229,18 @@ export interface MachineDefinition<S, C, Q> {
   /** The functions that read the state. They must be synchronous. */
   readonly queries?: (Q & Synchronous<Q>) | undefined;
   /**
-   * The functions that `context.after` runs. Each timer fires once, in the order of due times and
-   * then of creation. A timer that throws is logged, and becomes a dead letter, which you can
-   * retry.
+   * The functions that `context.after` and `context.at` run. Each timer fires once, in the order of
+   * due times and then of creation. A timer that throws is logged, and becomes a dead letter, which
+   * you can retry.
    */
   readonly timers?: TimerHandlers<NoInfer<S>> | undefined;
   /** The messages that `context.enqueue` takes, with their retries and what follows their end. */
   readonly outbox?: MessageHandlers<NoInfer<S>> | undefined;
+  /**
+   * How long the result of a call with an `idempotencyKey` is kept, in ms. A change applies to later
+   * calls, and needs no version. Default: that of `previous`, or a day.
+   */
+  readonly idempotencyTtlMs?: number | undefined;
   /** The newest version that this code supports. Default: the one after `previous`, or 1. */
   readonly version?: number | undefined;
   /** The definition before this one. Every version but the first needs it. */
@@ -286,11 +307,25 @@ export type CallsOf<M> =
   M extends DefinedMachine<infer C, infer Q> ? CommandCalls<C> & QueryCalls<Q> : never;
 
 /**
+ * The options for a call of a command.
+ *
+ * @category Defined machines
+ */
+export interface CommandOptions extends WaitOptions {
+  /**
+   * Up to 255 bytes that name this request. Once a call with this key has succeeded, a repeat from
+   * any process gets that result, and runs nothing. Another command or input with the same key is
+   * refused with ERR_INVALID_INPUT.
+   */
+  readonly idempotencyKey?: string;
+}
+
+/**
  * A method for each command. It takes the command's input and resolves to its result.
  *
  * @category Defined machines
  */
-export type CommandCalls<C> = { readonly [N in keyof C]: CallOf<C[N], WaitOptions> };
+export type CommandCalls<C> = { readonly [N in keyof C]: CallOf<C[N], CommandOptions> };
 
 /**
  * A method for each query. It takes the query's input and resolves to its answer.

@@ -9,11 +9,15 @@ import type { Enqueue, OutboxMessage } from './outbox-types.ts';
  * @category Defined machines
  */
 export type ContextWith<Timers, Messages> = GivenContext<
-  SetTimer<
-    keyof Timers & string,
-    { [N in keyof Timers]: (state: never, input: Timers[N]) => void }
-  >,
-  Enqueue<keyof Messages & string, { [N in keyof Messages]: OutboxMessage<Messages[N]> }>
+  SetTimerWith<Timers, number>,
+  Enqueue<keyof Messages & string, { [N in keyof Messages]: OutboxMessage<Messages[N]> }>,
+  SetTimerWith<Timers, Date | number>
+>;
+
+type SetTimerWith<Timers, When> = SetTimer<
+  keyof Timers & string,
+  { [N in keyof Timers]: (state: never, input: Timers[N]) => void },
+  When
 >;
 
 /**

@@ -53,7 +53,10 @@ export interface InferredDefinition<
   Old = never,
   O = unknown,
   ONames extends string = never,
-> extends Pick<MachineDefinition<S, C, Q>, 'strict' | 'transactional' | 'version'> {
+> extends Pick<
+    MachineDefinition<S, C, Q>,
+    'idempotencyTtlMs' | 'strict' | 'transactional' | 'version'
+  > {
   readonly previous?: PreviousMachine<Old> | undefined;
   /** TypeScript 5 learns nothing from a method here, and then tries the other signature. */
   readonly state: (() => S) & (object extends S ? never : unknown);
@@ -123,10 +126,14 @@ type CommandRun<
   O,
   None extends [],
   R = unknown,
-> = <A extends SetTimer<TNames, T>, E extends Enqueue<ONames, O>>(
+> = <
+  A extends SetTimer<TNames, T>,
+  E extends Enqueue<ONames, O>,
+  D extends SetTimer<TNames, T, Date | number>,
+>(
   state: S,
   input: In,
-  context: GivenContext<A, E>,
+  context: GivenContext<A, E, D>,
   ...none: None
 ) => R;
 

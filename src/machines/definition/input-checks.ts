@@ -8,16 +8,20 @@ import type { Clock, ReadOptions, WaitOptions } from '../../contracts/index.ts';
 import {
   andThen,
   checkBySchema,
+  checkText,
   isThenable,
   SendOrder,
   type StandardSchema,
   withWaitOptions,
 } from '../../host/index.ts';
-import { ANYTHING, WAIT, wrongArgument } from '../../lib/check-arguments.ts';
+import { ANYTHING, checkOptions, guard, WAIT, wrongArgument } from '../../lib/check-arguments.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
+import { checksumOfInput } from '../envelopes/call-checksum.ts';
 import {
   callOf,
   inputOfCall,
+  keyedCallOf,
+  MAX_ID_BYTES,
   type MachineCall,
   QUERY,
   rawCallOf,
@@ -25,6 +29,7 @@ import {
   unwrap,
 } from '../envelopes/envelopes.ts';
 import type { NamedFunction } from './check-definition.ts';
+import type { CommandOptions } from './definition.ts';
 import { ignoredFields } from './ignored-fields.ts';
 
 export type CallMethod = (input?: unknown, options?: ReadOptions) => Promise<unknown>;
@@ -33,6 +38,8 @@ export interface CheckedCall {
   readonly parsed: MachineCall;
   /** The same as `parsed` if the schema is asynchronous, or only its output can be encoded. */
   readonly raw: MachineCall;
+  /** The call with the input as it was given, if `raw` is not that call. */
+  readonly given?: MachineCall | undefined;
 }
 
 type SendCall = (call: CheckedCall, options?: ReadOptions) => Promise<unknown>;
@@ -41,6 +48,7 @@ type SendCall = (call: CheckedCall, options?: ReadOptions) => Promise<unknown>;
 const CHECK_MS = 10_000;
 const NO_FIELDS: readonly never[] = [];
 const READ = { ...WAIT, consistency: ANYTHING };
+const KEYED = { ...WAIT, idempotencyKey: guard(ANYTHING) };
 
 export class InputChecks {
   readonly #machine: string | undefined;
@@ -57,11 +65,14 @@ export class InputChecks {
   command(name: string, { input: schema, since }: NamedFunction, send: SendCall): CallMethod {
     const subject = subjectOf(this.#machine, name);
     const check = this.checkOf(name, since, schema, subject);
-    return marked(schema, (input, options) => {
+    return marked(schema, (input, given) => {
       try {
-        if (isSecondInput(options)) throw secondInput(subject, options);
+        if (isSecondInput(given)) throw secondInput(subject, given);
+        const key = keyIn(subject, given);
+        const options = key === undefined ? given : withoutKey(given as CommandOptions);
         // The call has a copy of the input, so the caller may change its own while this waits.
-        const call = check(input);
+        const plain = check(input);
+        const call = key === undefined ? plain : andThen(plain, (each) => withKey(each, key));
         if (!isThenable(call) && !this.#order.isBusy) return send(call, options);
         const startMs = this.#clock.now();
         return this.#order.send(
@@ -101,10 +112,6 @@ export class InputChecks {
     subject: string,
   ): (input: unknown) => CheckedCall | PromiseLike<CheckedCall> {
     const toCall = (input: unknown) => callOf(name, since, input, this.#machine);
-    const onlyParsed = (output: unknown) => {
-      const parsed = toCall(output);
-      return { parsed, raw: parsed };
-    };
     return (input) => {
       if (schema === undefined) {
         const parsed = toCall(input);
@@ -114,12 +121,32 @@ export class InputChecks {
       const exact = unlessRefused(() => toCall(input));
       const given = exact ?? unlessRefused(() => toCall(structuredClone(input)));
       const output = checkBySchema(schema, input, subject, 'input');
+      const onlyParsed = (result: unknown) => {
+        const parsed = toCall(result);
+        return { parsed, raw: parsed, given: exact };
+      };
       if (given === undefined || isThenable(output)) return andThen(output, onlyParsed);
       if (exact === undefined && !parsesTo(schema, given, output)) return onlyParsed(output);
       const ignored = ignoredFields(schema, inputOfCall(given), output);
       return { parsed: toCall(output), raw: rawCallOf(given, ignored) };
     };
   }
+}
+
+function keyIn(subject: string, options: CommandOptions | undefined): string | undefined {
+  if (!options || !('idempotencyKey' in options)) return undefined;
+  checkOptions(subject, options, KEYED);
+  checkText(`${subject}: idempotencyKey`, options.idempotencyKey, MAX_ID_BYTES);
+  return options.idempotencyKey;
+}
+
+function withoutKey({ signal, timeoutMs }: CommandOptions): WaitOptions | undefined {
+  return (signal ?? timeoutMs) === undefined ? undefined : { signal, timeoutMs };
+}
+
+/** The checksum is that of the given input, since a schema may fill in the time or a new field. */
+function withKey({ given, parsed, raw }: CheckedCall, key: string): CheckedCall {
+  return { parsed, raw: keyedCallOf(raw, [key, checksumOfInput(given ?? raw)]) };
 }
 
 /** A schema may turn a value that cannot be encoded, such as a `URL`, into plain data. */

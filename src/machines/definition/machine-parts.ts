@@ -60,8 +60,8 @@ export type ReusedMessage<S, M> = {
  * state is assignable to the old one. That allows more fields, also in a row, so replace each
  * command that creates such a row.
  *
- * The result also carries `constraints` and `invariants`, although its type leaves them
- * out. The next definition's own rules replace only those with the same field or name.
+ * The result also carries `idempotencyTtlMs`, `constraints` and `invariants`, although its type
+ * leaves them out. The next definition's own rules replace only those with the same field or name.
  *
  * A command or a query keeps its `input`, `whenFull` and `since`, unless it becomes the `run` of
  * new settings. Calling it directly skips the schema. Throws ERR_INVALID_OPTION for a machine that
@@ -95,10 +95,11 @@ export function partsOf<C, Q, S, O, Parts>(machine: DefinedMachine<C, Q, S, O, P
   }
   checkRelease('partsOf: machine', machine);
   const definition = machine[DEFINITION] as CheckedDefinition;
-  const { commands, outbox, queries, rules, state, timers } = definition;
+  const { commands, idempotencyTtlMs, outbox, queries, rules, state, timers } = definition;
   return {
     // The type leaves these out, so that a later state with other rows still compiles.
     ...(rules && { ...rules.given, [INHERITED]: { ...rules.given, state } }),
+    idempotencyTtlMs,
     state,
     commands: byName(commands, reusable),
     queries: byName(queries, reusable),

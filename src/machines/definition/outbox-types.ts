@@ -74,6 +74,11 @@ export interface MessageError {
 export interface EnqueueOptions {
   /** A machine's messages with one key run in order, one at a time, whatever their names. */
   readonly key?: string | undefined;
+  /**
+   * The message's ID, such as an invoice number: up to 255 visible ASCII characters. While that
+   * message is in the outbox, an equal one is not added again, and a different one is refused.
+   */
+  readonly id?: string;
 }
 
 /**

@@ -12,7 +12,8 @@ import { NOT_PLAIN, plainCopy } from './plain-copy.ts';
  * A call of a defined machine as it is logged. It carries the version that added the command, so
  * that a member which does not know the name refuses it exactly when the others do. A query
  * has 0 in that place. A fourth item marks the input as raw: it lists the fields that the caller's
- * schema ignores. The leader parses such an input, and never logs it.
+ * schema ignores. The leader parses such an input, and never logs it. A fifth item is the
+ * idempotency key. Releases without such keys take no call of that length.
  *
  * @category Defined machines
  */
@@ -20,8 +21,12 @@ export type MachineCall = readonly [
   name: string,
   since: number,
   input: unknown,
-  ignored?: readonly (readonly [path: string, count: number])[],
+  ignored?: readonly (readonly [path: string, count: number])[] | undefined,
+  idempotency?: readonly [key: string, checksum: number],
 ];
+
+/** A caller's key, with the checksum of the command and its input. */
+export type IdempotencyKey = NonNullable<MachineCall[4]>;
 
 /** The path of a field that the caller's schema ignores, and in how many items of a collection. */
 export type IgnoredField = NonNullable<MachineCall[3]>[number];
@@ -35,6 +40,7 @@ export type MachineReply =
   | readonly [kind: 0, value: unknown]
   | ThrownReply
   | readonly [kind: 2, reason: 'version' | 'unknown' | 'malformed' | 'result', message: string]
+  | readonly [kind: 2, reason: 'reused' | 'purged', message: string]
   | readonly [kind: 2, reason: 'result', message: string, isWithheld: true]
   | readonly [kind: 3, digits: string];
 
@@ -71,6 +77,19 @@ export const STALE: MachineReply = [
   'unknown',
   'the state has changed since the leader ran this call, so the call was not applied; retry it',
 ];
+export const KEY_REUSED: MachineReply = [
+  REFUSED,
+  'reused',
+  'this idempotency key was used for another command or input. Give each request its own key',
+];
+export const RESULT_PURGED: MachineReply = [
+  REFUSED,
+  'purged',
+  'the first call with this idempotency key was applied, but a purge has removed its result',
+];
+export const KEYS_NOT_ACTIVE: MachineReply = [REFUSED, 'unknown', needsUpgrade('idempotencyKey')];
+/** The limit for an idempotency key, and for the ID that a command gives to a message. */
+export const MAX_ID_BYTES = 255;
 /** No function has the empty name, so the calls of the library take it. `kindOfCall` lists them. */
 const LIBRARY = '';
 export const MIGRATE: MachineCall = [LIBRARY, 1, undefined];
@@ -114,7 +133,7 @@ export interface MachineDescription {
   readonly commands: readonly string[];
   /** The version that each of those commands needs. */
   readonly since: readonly number[];
-  /** True once every member can parse a raw input. */
+  /** True once every member can parse a raw input, and takes idempotency keys. */
   readonly takesRaw?: boolean;
 }
 
@@ -132,6 +151,10 @@ export function callOf(name: string, since: number, input: unknown, machine?: st
 
 export function rawCallOf(call: MachineCall, ignored: readonly IgnoredField[]): MachineCall {
   return [call[0], call[1], call[2], ignored];
+}
+
+export function keyedCallOf(call: MachineCall, key: IdempotencyKey): MachineCall {
+  return [call[0], call[1], call[2], call[3], key];
 }
 
 export function libraryCommand(input: unknown): MachineCall {
@@ -169,6 +192,10 @@ export function inputOfCall(call: MachineCall): unknown {
 /** Undefined unless the input is raw. */
 export function ignoredOfCall(call: MachineCall): readonly IgnoredField[] | undefined {
   return call[3];
+}
+
+export function keyOfCall(call: MachineCall): IdempotencyKey | undefined {
+  return call[4];
 }
 
 /** The version that added the command. */
@@ -220,8 +247,16 @@ export function refusalIn(reply: MachineReply): CallRefusal | undefined {
 }
 
 export function isCall(value: unknown): value is MachineCall {
-  if (!Array.isArray(value) || value.length !== (Array.isArray(value[3]) ? 4 : 3)) return false;
+  if (!Array.isArray(value)) return false;
+  const isRaw = Array.isArray(value[3]);
+  const isKeyed = isIdempotencyKey(value[4]) && (isRaw || value[3] === undefined);
+  if (value.length !== (isKeyed ? 5 : isRaw ? 4 : 3)) return false;
   return typeof value[0] === 'string' && Number.isSafeInteger(value[1]);
+}
+
+function isIdempotencyKey(value: unknown): boolean {
+  if (!Array.isArray(value) || value.length !== 2 || typeof value[0] !== 'string') return false;
+  return value[0].length <= MAX_ID_BYTES && Number.isSafeInteger(value[1]);
 }
 
 /** Returns a plain value that shares nothing with `value`. Throws `UnsupportedValue`. */
@@ -248,6 +283,14 @@ function copyTree(value: unknown): unknown {
 /** How an error about a call begins. A machine has a name only in `openCluster`. */
 export function subjectOf(machine: string | undefined, call: string): string {
   return machine === undefined ? call : `${machine}.${call}`;
+}
+
+/** The message for a feature that members of 0.8.0 lack. */
+export function needsUpgrade(feature: string): string {
+  return (
+    `${feature} needs version 18 of the keys, which can become active once every member runs ` +
+    'coxswain 0.9.0 or later'
+  );
 }
 
 /** Refuses a call whose version is not active. A member that lacks the call says the same. */

@@ -22,6 +22,8 @@ const CODES: Readonly<Record<CallRefusal['reason'], ErrorCode>> = {
   unknown: 'ERR_VERSION_UNSUPPORTED',
   malformed: 'ERR_INVALID_OPTION',
   result: 'ERR_COMMAND_ENCODING',
+  reused: 'ERR_INVALID_INPUT',
+  purged: 'ERR_RESULT_LOST',
 };
 
 const FOREIGN = {
@@ -55,8 +57,8 @@ export function openReply(name: string, reply: MachineReply, index?: number): un
   const code = reason === undefined ? 'ERR_INVALID_OPTION' : CODES[reason];
   const hasRun = index !== undefined && (reason === undefined || reason === 'result');
   throw new CoxswainError(code, `${name}: ${what}`, {
-    outcome: hasRun ? 'unknown' : 'not-applied',
+    outcome: reason === 'purged' ? 'applied' : hasRun ? 'unknown' : 'not-applied',
     retryable: code === 'ERR_VERSION_UNSUPPORTED',
-    ...(index === undefined ? {} : { index }),
+    ...(index === undefined || reason === 'purged' ? {} : { index }),
   });
 }

@@ -3,7 +3,7 @@ import { invalidArgument } from '../../lib/error-helpers.ts';
 import { timerOf } from '../effects/outbox/dead-timers.ts';
 import type { StoredMessage } from '../effects/outbox/message-blocks.ts';
 import type { MessageStore } from '../effects/outbox/message-store.ts';
-import type { PendingTimer, PendingTimers } from '../effects/timers.ts';
+import { type PendingTimer, type PendingTimers, wallTimeOf } from '../effects/timers.ts';
 import { unwrap } from '../envelopes/envelopes.ts';
 import { bytesOf } from '../values/fold-value.ts';
 import { briefly, type ShownValue } from './state-page.ts';
@@ -48,8 +48,9 @@ export function* timerPage(
   const shown = kept.sort(order).slice(0, limit);
   const last = kept.length > limit ? shown.at(-1) : undefined;
   const entries = [];
-  for (const { dueMs, id, input, name } of shown) {
-    entries.push({ id, name, dueMs: dueMs + wallOffsetMs, ...inputOf(input) });
+  for (const timer of shown) {
+    const { id, input, name } = timer;
+    entries.push({ id, name, dueMs: wallTimeOf(timer, wallOffsetMs), ...inputOf(input) });
     if (entries.length % 100 === 0) yield;
   }
   return { entries, next: last && `${last.dueMs}.${last.id}` };

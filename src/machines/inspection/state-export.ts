@@ -4,7 +4,7 @@
 // state is encoded in slices. That rest is then decoded into a copy, which no command changes.
 
 import type { StoredMessage } from '../effects/outbox/message-blocks.ts';
-import type { PendingTimer } from '../effects/timers.ts';
+import { type PendingTimer, wallTimeOf } from '../effects/timers.ts';
 import { unwrap } from '../envelopes/envelopes.ts';
 import { type MachineContents, walkOptionsOf } from '../state/machine-snapshot.ts';
 import { decodeKey, entryEnd, HASH_BYTES, keyEnd } from '../values/large-map/entry-codec.ts';
@@ -101,8 +101,9 @@ export class StateExport {
       yield '';
     }
     yield* this.#value(writerFor(shared), state, '', 0);
-    for (const { dueMs, id, input, name } of this.#timers) {
-      yield this.#effect({ timer: id, name, dueMs: dueMs + wallOffsetMs }, input);
+    for (const timer of this.#timers) {
+      const { id, input, name } = timer;
+      yield this.#effect({ timer: id, name, dueMs: wallTimeOf(timer, wallOffsetMs) }, input);
     }
     for (const { attempts, error, id, input, key, name, state, wallMs } of this.#messages) {
       yield this.#effect({ message: id, name, key, state, attempts, error, dueMs: wallMs }, input);

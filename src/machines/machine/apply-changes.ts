@@ -1,25 +1,32 @@
-// Applies a change set to the timers and the outbox, and hands on its rows. It runs no user code.
+// Applies the effects of a change set, and hands on its rows. It runs no user code.
 // Members call it for a committed entry, and the leader also for an entry that is only logged.
 import type { ApplyContext } from '../../contracts/index.ts';
 import type { CheckedMessage } from '../definition/check-definition.ts';
+import type { RecordWriter } from '../effects/call-records.ts';
 import { addDeadTimer, cancelDeadTimer } from '../effects/outbox/dead-timers.ts';
-import { addMessage, endCancellations } from '../effects/outbox/outbox.ts';
+import { addMessage, cancelMessage, endCancellations } from '../effects/outbox/outbox.ts';
 import { serveOutbox } from '../effects/outbox/serve-outbox.ts';
 import type { PendingTimer } from '../effects/timers.ts';
 import { type MachineReply, RETURNED } from '../envelopes/envelopes.ts';
 import type { MachineContents } from '../state/machine-snapshot.ts';
 import {
+  CANCEL_MESSAGE,
   type ChangeSet,
   DELETE_TIMER,
+  ENQUEUE,
   FAIL_TIMER,
+  KEEP_REPLY,
   type RecordedEffect,
   type RecordedError,
   type RecordedPolicy,
   type RecordedStep,
-  SET_TIMER,
+  replyOfStep,
+  SET_DATE,
 } from './change-set.ts';
 
-export type EffectStores = Pick<MachineContents, 'messages' | 'timers'>;
+export interface EffectStores extends Pick<MachineContents, 'messages' | 'timers'> {
+  readonly records: RecordWriter;
+}
 
 const RECORDED = (): undefined => undefined;
 
@@ -37,12 +44,16 @@ export function applyChanges(
   const takeNext = () => {
     const step = steps[at] as RecordedStep;
     const { effects, error } = step;
-    for (const effect of effects)
-      applyEffect(stores, effect, { ...entry, index: index + at }, error);
+    for (const effect of effects) {
+      if (effect[0] === KEEP_REPLY) {
+        stores.records.add(effect[1], timeMs + effect[2], replyOfStep(set, at) as MachineReply);
+      } else applyEffect(stores, effect, { ...entry, index: index + at }, error);
+    }
     takeRows(step, at++);
     return error && { error: errorOf(error) };
   };
   endCancellations(stores.messages, entry);
+  stores.records.expire(timeMs);
   if (outbox === undefined) {
     while (at < steps.length) takeNext();
     return reply as MachineReply;
@@ -73,7 +84,7 @@ function kindOf(policy: RecordedPolicy): readonly [string, CheckedMessage] {
 /** `error` is that of the step. */
 export function applyEffect(
   { messages, timers }: EffectStores,
-  effect: RecordedEffect,
+  effect: Exclude<RecordedEffect, { 0: typeof KEEP_REPLY }>,
   entry: ApplyContext,
   error: RecordedError | undefined,
 ): void {
@@ -83,11 +94,11 @@ export function applyEffect(
     const timer = { ...(timers.get(effect[1]) as PendingTimer), cause: effect[2] };
     timers.delete(timer.id);
     addDeadTimer(messages, entry, timer, errorOf(error as RecordedError));
-  } else if (effect[0] === SET_TIMER) timers.add(effect[1], effect[2], kept(effect[3]), effect[4]);
-  else {
+  } else if (effect[0] === CANCEL_MESSAGE) cancelMessage(messages, entry, effect[1]);
+  else if (effect[0] === ENQUEUE) {
     const [, id, name, key, input] = effect;
     addMessage(messages, entry, id, { name, key, input: kept(input) }, entry.index);
-  }
+  } else timers.add(effect[1], effect[2], kept(effect[3]), effect[4], effect[0] === SET_DATE);
 }
 
 /** Bytes from the log may be a view of a buffer that is much longer. */

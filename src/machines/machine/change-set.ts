@@ -13,6 +13,7 @@
 import type { PlacedContext } from '../effects/outbox/message-id.ts';
 import type { OutboxRequest } from '../effects/outbox/outbox-calls.ts';
 import {
+  type IdempotencyKey,
   type MachineCall,
   type MachineCallKind,
   type MachineReply,
@@ -71,13 +72,20 @@ export const DELETE_TIMER = 1;
 export const ENQUEUE = 2;
 /** The timer becomes a dead letter, with the error of the step. */
 export const FAIL_TIMER = 3;
+/** Like `SET_TIMER`, with a date in the place of a log time. */
+export const SET_DATE = 4;
+export const CANCEL_MESSAGE = 5;
+/** Keeps the reply of the step for the repeats of its call. */
+export const KEEP_REPLY = 6;
 
 /** Timers and messages get their numbers in the order of these effects. */
 export type RecordedEffect =
-  | readonly [type: 0, dueMs: number, name: string, input: unknown, cause: string | undefined]
+  | readonly [type: 0 | 4, dueMs: number, name: string, input: unknown, cause: string | undefined]
   | readonly [type: 1, timer: number]
   | readonly [type: 2, id: string, name: string, key: string | undefined, input: unknown]
-  | readonly [type: 3, timer: number, cause: string];
+  | readonly [type: 3, timer: number, cause: string]
+  | readonly [type: 5, id: string]
+  | readonly [type: 6, key: IdempotencyKey, ttlMs: number];
 
 export type RecordedError = readonly [
   name: string,

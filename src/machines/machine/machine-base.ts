@@ -19,6 +19,7 @@ import {
   isDeleted,
 } from '../definition/definition-chain.ts';
 import { parseRawCall } from '../definition/raw-input.ts';
+import { CallRecords } from '../effects/call-records.ts';
 import { causeOfEntry } from '../effects/outbox/message-id.ts';
 import {
   cancellationDeadlineOf,
@@ -30,6 +31,8 @@ import {
   inputOfCall,
   isBuiltIn,
   isCall,
+  KEYS_NOT_ACTIVE,
+  keyOfCall,
   kindOfCall,
   MALFORMED,
   type MachineCall,
@@ -111,6 +114,7 @@ export class MachineBase
   /** Between two parts of a snapshot that is being restored: the maps of the first. */
   #restoring: readonly EntryStore[] | undefined;
   #state: unknown;
+  #records = new CallRecords();
   /** The version to which the state has been migrated. */
   stateVersion = 1;
   /** The last entry that was applied. */
@@ -123,6 +127,7 @@ export class MachineBase
     this.release = definition.release;
     this.definition = definitionFor(definition, 1);
     this.effects = new StepEffects(this.definition, (call) => subjectOf(this.runner?.name, call));
+    this.effects.isReplay = true;
     this.version = definition.version;
     this.#state = copyFirstState(this.definition.state).state;
     // Queries would otherwise see the old state until somebody happens to send a command.
@@ -202,6 +207,7 @@ export class MachineBase
     this.#index = context.index;
     if (context.machineVersion > this.stateVersion) this.#migrate(context);
     if (!isCall(call)) return MALFORMED;
+    if (keyOfCall(call) !== undefined) return KEYS_NOT_ACTIVE;
     const kind = kindOfCall(call);
     if (kind === 'command') return this.#reader.command(this, call, context, keepsMessages);
     if (kind === 'outbox') return this.#reader.outbox(this, inputOfCall(call), context);
@@ -308,6 +314,7 @@ export class MachineBase
     this.effects.timers = contents.timers;
     this.effects.messages = contents.messages;
     this.effects.patches = contents.patches;
+    this.#records = contents.records;
   }
 
   digest(): string {
@@ -316,8 +323,9 @@ export class MachineBase
 
   get contents(): MachineContents {
     const { messages, patches, timers } = this.effects;
-    const { position } = this;
-    return { version: this.stateVersion, state: this.#state, timers, messages, patches, position };
+    const { position, stateVersion: version } = this;
+    const records = this.#records;
+    return { version, state: this.#state, timers, messages, patches, records, position };
   }
 
   #missingScope(): IndexScope | undefined {
@@ -384,6 +392,7 @@ export class MachineBase
       isStrict && checkOfMigration(this.newest, this.contents, entry.machineVersion, isReplay);
     try {
       const cause = `migrate ${causeOfEntry(entry)}`;
+      this.effects.isReplay = isReplay;
       const context = this.effects.begin('migrate', entry, undefined, cause);
       for (let from = this.stateVersion; from < entry.machineVersion; from++) {
         const next = definitionFor(this.newest, from + 1);
@@ -399,6 +408,7 @@ export class MachineBase
       }
       if (check) check(this.#state);
     } finally {
+      this.effects.isReplay = true;
       this.effects.end();
     }
   }

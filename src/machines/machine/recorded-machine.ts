@@ -123,6 +123,7 @@ export class RecordedMachine {
 
   purge(): void {
     this.#contents.patches.blank();
+    this.#contents.records.blank();
   }
 
   patch(request: unknown, entry: ApplyContext, observer: StepObserver): void {

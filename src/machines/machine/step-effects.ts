@@ -1,18 +1,21 @@
-// Gives each step its context, with `after`, `cancel` and `enqueue`, and checks their arguments.
+// Gives each step the functions of its context, and checks their arguments.
+import { isDeepStrictEqual } from 'node:util';
+import { isDate } from 'node:util/types';
 import type { ApplyContext } from '../../contracts/index.ts';
 import { isSafeText, UnsupportedValue } from '../../encoding/msgpackr/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { invalidOption } from '../../host/index.ts';
-import { ANYTHING, checkOptions } from '../../lib/check-arguments.ts';
+import { ANYTHING, checkOptions, guard } from '../../lib/check-arguments.ts';
 import type { CheckedDefinition } from '../definition/check-definition.ts';
 import type { GivenContext } from '../definition/definition.ts';
 import type { EnqueueOptions } from '../definition/outbox-types.ts';
-import { cancelDeadTimer } from '../effects/outbox/dead-timers.ts';
+import { cancelDeadTimer, isIdOfDeadTimer } from '../effects/outbox/dead-timers.ts';
+import type { NewMessage } from '../effects/outbox/message-blocks.ts';
 import { causeOfEntry, causeOfTimer } from '../effects/outbox/message-id.ts';
 import { MessageStore } from '../effects/outbox/message-store.ts';
-import { enqueue } from '../effects/outbox/outbox.ts';
+import { cancelMessage, enqueue } from '../effects/outbox/outbox.ts';
 import { PendingTimers } from '../effects/timers.ts';
-import { wrap } from '../envelopes/envelopes.ts';
+import { MAX_ID_BYTES, needsUpgrade, unwrap, wrap } from '../envelopes/envelopes.ts';
 import { PatchLog } from '../state/patch-log.ts';
 import { bytesOf } from '../values/fold-value.ts';
 import { indexScope, refusedWrite } from '../values/large-map/index-scope.ts';
@@ -23,9 +26,19 @@ const DELAY = `a number of ms from 0 to ${Number.MAX_SAFE_INTEGER}`;
 /** The reply that hands out a message must fit into a frame and a session. */
 const MAX_INPUT_BYTES = 2 * 1024 * 1024;
 const MAX_KEY_LENGTH = 4096;
-const ENQUEUE = { key: ANYTHING };
+const KEY_ONLY = { key: ANYTHING };
+/** Handlers put IDs into headers, and operators into URLs and command lines. */
+const MESSAGE_ID = {
+  accepted: `1 to ${MAX_ID_BYTES} visible ASCII characters, other than timer-NUMBER`,
+  accepts: (id: unknown) =>
+    typeof id === 'string' &&
+    id.length <= MAX_ID_BYTES &&
+    /^[!-~]+$/.test(id) &&
+    !isIdOfDeadTimer(id),
+};
+const ENQUEUE = { ...KEY_ONLY, id: guard(MESSAGE_ID) };
 
-type AddTimer = (delayMs: number, name: string, input?: unknown) => number;
+type AddTimer<When> = (when: When, name: string, input?: unknown) => number;
 type AddMessage = (name: string, input?: unknown, options?: EnqueueOptions) => string;
 type DeclaredNames = Pick<CheckedDefinition, 'outbox' | 'timers'>;
 
@@ -41,6 +54,8 @@ export class StepEffects {
   timers: PendingTimers = new PendingTimers();
   messages: MessageStore = new MessageStore();
   patches: PatchLog = new PatchLog();
+  /** True for the commands that 0.8.0 and earlier releases log, which keep their old refusals. */
+  isReplay = false;
   /** The definition that runs. */
   names: DeclaredNames;
   readonly #subjectOf: (call: string) => string;
@@ -78,28 +93,30 @@ export class StepEffects {
     this.#entry = undefined;
   }
 
-  readonly after: AddTimer = asWrite((delayMs, name, input) => {
+  readonly after: AddTimer<number> = asWrite((delayMs, name, input) => {
     const entry = this.#requireCall('after');
     if (!(typeof delayMs === 'number' && delayMs >= 0 && delayMs <= Number.MAX_SAFE_INTEGER)) {
       throw invalidOption(this.#named('context.after: delayMs'), delayMs, DELAY);
     }
-    if (!this.names.timers.has(name)) {
-      const accepted =
-        [...this.names.timers.keys()].join(', ') || 'a name in timers, which is empty';
-      throw invalidOption(this.#named('context.after: name'), name, accepted);
-    }
-    const kept = this.#kept('timer', name, input);
-    // A machine without an outbox stores the cause too, because a later version may get one.
-    const source = this.#nextSource(entry, `timer ${name}`);
-    const cause = source && causeOfTimer(source[0], name, source[1]);
-    const dueMs = Math.ceil(entry.timeMs + delayMs);
-    const id = this.timers.add(dueMs, name, kept, cause);
-    this.listener?.happened([RECORDED.SET_TIMER, dueMs, name, kept, cause]);
-    return id;
+    return this.#addTimer('after', Math.ceil(entry.timeMs + delayMs), name, input);
   });
 
-  readonly cancel = (timer: number | undefined): boolean => {
+  readonly at: AddTimer<Date | number> = asWrite((date, name, input) => {
+    this.#requireCall('at');
+    const dateMs = date instanceof Date || isDate(date) ? date.getTime() : date;
+    if (typeof dateMs !== 'number' || Number.isNaN(new Date(dateMs).getTime())) {
+      throw invalidOption(this.#named('context.at: date'), date, 'a valid Date, or ms since 1970');
+    }
+    this.#requireUpgrade('context.at');
+    return this.#addTimer('at', Math.max(0, Math.ceil(dateMs)), name, input);
+  });
+
+  readonly cancel = (timer: number | string | undefined): boolean => {
     this.#requireCall('cancel');
+    if (typeof timer === 'string' && !this.isReplay) {
+      const isNameOfTimer = this.names.timers.has(timer) && this.messages.find(timer) === undefined;
+      if (!isNameOfTimer) return this.#cancelMessage(timer);
+    }
     if (typeof timer === 'number') {
       const wasPending =
         this.timers.delete(timer) || cancelDeadTimer(this.messages, timer, this.#cause);
@@ -108,7 +125,8 @@ export class StepEffects {
     }
     if (timer === undefined || timer === null) return false;
     const path = this.#named('context.cancel: timer');
-    throw refusedWrite(invalidOption(path, timer, 'a result of context.after'));
+    const accepted = this.isReplay ? 'a result of context.after' : 'the ID of a timer or a message';
+    throw refusedWrite(invalidOption(path, timer, accepted));
   };
 
   readonly enqueue: AddMessage = asWrite((name, given, options) => {
@@ -125,13 +143,59 @@ export class StepEffects {
       throw new CoxswainError('ERR_COMMAND_TOO_LARGE', this.#named(message));
     }
     if (this.messages.lastNumber === 0) indexScope()?.admit(this.#named(`the message '${name}'`));
+    const message = { name, key, input };
+    if (options?.id !== undefined) this.#requireOwnId(options.id, message);
     const source = this.#nextSource(entry, `message ${name}`);
     const { lastNumber } = this.messages;
-    const id = enqueue(this.messages, entry, { name, key, input }, source);
+    const id = enqueue(this.messages, entry, message, source, options?.id);
     const isAdded = this.messages.lastNumber > lastNumber;
     if (isAdded) this.listener?.happened([RECORDED.ENQUEUE, id, name, key, input]);
     return id;
   });
+
+  #addTimer(method: 'after' | 'at', dueMs: number, name: string, input: unknown): number {
+    if (!this.names.timers.has(name)) {
+      const accepted =
+        [...this.names.timers.keys()].join(', ') || 'a name in timers, which is empty';
+      throw invalidOption(this.#named(`context.${method}: name`), name, accepted);
+    }
+    const kept = this.#kept('timer', name, input);
+    // A machine without an outbox stores the cause too, because a later version may get one.
+    const source = this.#nextSource(this.#entry as ApplyContext, `timer ${name}`);
+    const cause = source && causeOfTimer(source[0], name, source[1]);
+    const id = this.timers.add(dueMs, name, kept, cause, method === 'at');
+    const type = method === 'at' ? RECORDED.SET_DATE : RECORDED.SET_TIMER;
+    this.listener?.happened([type, dueMs, name, kept, cause]);
+    return id;
+  }
+
+  readonly #cancelMessage = asWrite((id: string): boolean => {
+    this.#requireUpgrade('context.cancel of a message');
+    const wasPending = cancelMessage(this.messages, this.#entry as ApplyContext, id);
+    if (wasPending) this.listener?.happened([RECORDED.CANCEL_MESSAGE, id]);
+    return wasPending;
+  });
+
+  /** An equal message stands for this one, unless it is about to leave the outbox. */
+  #requireOwnId(id: string, { input, key, name }: NewMessage): void {
+    this.#requireUpgrade('the id of context.enqueue');
+    const other = this.messages.find(id);
+    if (other === undefined) return;
+    const isEnding = this.#cause === `done ${id}` || this.#cause === `failed ${id}`;
+    const isEqual =
+      other.name === name &&
+      other.key === key &&
+      isDeepStrictEqual(unwrap(other.input), unwrap(input));
+    if (isEqual && !isEnding && !other.isCancelled) return;
+    const accepted = 'an ID that no other message in the outbox has';
+    throw invalidOption(this.#named('context.enqueue: id'), id, accepted);
+  }
+
+  #requireUpgrade(feature: string): void {
+    if (!this.isReplay && indexScope()?.supports('datesAndIds') !== false) return;
+    const details = { outcome: 'not-applied', retryable: true } as const;
+    throw new CoxswainError('ERR_VERSION_UNSUPPORTED', this.#named(needsUpgrade(feature)), details);
+  }
 
   /** Counts a message or a timer. Returns undefined under the first rules of the outbox. */
   #nextSource(entry: ApplyContext, effect: string): [cause: string, position: number] | undefined {
@@ -144,7 +208,7 @@ export class StepEffects {
   }
 
   #keyIn(options: EnqueueOptions): string | undefined {
-    checkOptions(this.#named('context.enqueue'), options, ENQUEUE);
+    checkOptions(this.#named('context.enqueue'), options, this.isReplay ? KEY_ONLY : ENQUEUE);
     const { key } = options;
     if (key === undefined) return undefined;
     if (typeof key === 'string' && key.length <= MAX_KEY_LENGTH && isSafeText(key)) return key;
@@ -219,6 +283,10 @@ class StepContext implements GivenContext {
 
   get after(): GivenContext['after'] {
     return this.#effects.after;
+  }
+
+  get at(): GivenContext['at'] {
+    return this.#effects.at;
   }
 
   get cancel(): GivenContext['cancel'] {

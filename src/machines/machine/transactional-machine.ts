@@ -14,7 +14,7 @@ import type {
 } from '../definition/check-definition.ts';
 import { definitionFor, deletedTooEarly, isDeleted } from '../definition/definition-chain.ts';
 import { cancellationDeadlineOf } from '../effects/outbox/outbox.ts';
-import type { PendingTimer } from '../effects/timers.ts';
+import { logTimeOf, type PendingTimer } from '../effects/timers.ts';
 import {
   isCall,
   kindOfCall,
@@ -69,8 +69,8 @@ export class TransactionalMachine extends MachineBase {
   readonly #additions: ReadonlyMap<number, Additions>;
   /** The timer that waits for an index, with the `progress` of the additions at its attempt. */
   #indexWait: { readonly id: number; readonly progress: number | undefined } | undefined;
-  /** The timer at which this leader has stopped, and the log time at which it tries again. */
-  #stalled: { readonly id: number; readonly untilMs: number } | undefined;
+  /** The timer at which this leader has stopped, with the time of its next attempt. */
+  #stalled: PendingTimer | undefined;
   /** The names of the timers that this leader passes over, with the version that lacks each. */
   readonly #lacked = new Map<string, number>();
   /** The version whose first state `state` has made. Any other version begins with a migration. */
@@ -224,8 +224,9 @@ export class TransactionalMachine extends MachineBase {
         'them, define that timer with an empty function';
       scope.warn(`lacked timer ${name}`, message);
     };
-    const lacksRoom = (id: number, name: string, timeMs: number) => {
-      this.#stalled = { id, untilMs: timeMs + STALLED_MS };
+    const lacksRoom = (timer: PendingTimer, { timeMs, wallMs = timeMs }: ApplyContext) => {
+      const { isDate, name } = timer;
+      this.#stalled = { ...timer, dueMs: (isDate ? wallMs : timeMs) + STALLED_MS };
       const message =
         `the timer '${name}' throws, and the quota has no room for more dead letters. This timer ` +
         'and all later timers wait. Release a fix, make room, or add memory';
@@ -293,8 +294,9 @@ export class TransactionalMachine extends MachineBase {
 
   override tick(context: ApplyContext): void {
     if (this.position === undefined) return super.tick(context);
-    const dueMs = this.nextDeadlineMs() ?? Number.POSITIVE_INFINITY;
-    if (dueMs <= context.timeMs) this.apply(MIGRATE, context);
+    const { timeMs, wallMs = timeMs } = context;
+    const dueMs = this.nextDeadlineMs(wallMs - timeMs) ?? Number.POSITIVE_INFINITY;
+    if (dueMs <= timeMs) this.apply(MIGRATE, context);
   }
 
   /** It leaves out the position, so a call that changes nothing leaves the digest as it is. */
@@ -302,18 +304,20 @@ export class TransactionalMachine extends MachineBase {
     return new MachineSnapshots().digest({ ...this.contents, position: undefined });
   }
 
-  override nextDeadlineMs(): number | undefined {
+  /** `aheadMs` is how far the time of day is ahead of log time. */
+  override nextDeadlineMs(aheadMs: number = 0): number | undefined {
     if (this.additions?.isDue) return 0;
-    const timer = this.#nextTimer();
-    const timerMs = timer?.id === this.#stalled?.id ? this.#stalled?.untilMs : timer?.dueMs;
-    const cancellationMs = cancellationDeadlineOf(this.contents.messages);
-    const dueMs = Math.min(timerMs ?? Number.POSITIVE_INFINITY, cancellationMs);
+    const { messages, records } = this.contents;
+    const next = this.#nextTimer(aheadMs);
+    const timer = next?.id === this.#stalled?.id ? this.#stalled : next;
+    const timerMs = timer === undefined ? Number.POSITIVE_INFINITY : logTimeOf(timer, aheadMs);
+    const dueMs = Math.min(timerMs, cancellationDeadlineOf(messages), records.deadlineMs);
     return Number.isFinite(dueMs) ? dueMs : undefined;
   }
 
-  readonly #nextTimer = (): PendingTimer | undefined => {
+  readonly #nextTimer = (aheadMs: number): PendingTimer | undefined => {
     const { timers, version } = this.contents;
-    const timer = timers.firstOf((name) => this.#lacked.get(name) !== version);
+    const timer = timers.firstOf((name) => this.#lacked.get(name) !== version, aheadMs);
     const wait = this.#indexWait;
     const isWaiting = wait && wait.id === timer?.id && wait.progress === this.additions?.progress;
     return isWaiting ? undefined : timer;

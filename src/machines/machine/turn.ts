@@ -10,14 +10,17 @@
 import { CoxswainError } from '../../errors.ts';
 import type { CheckedDefinition } from '../definition/check-definition.ts';
 import { parseRawCall } from '../definition/raw-input.ts';
+import { PendingRecords } from '../effects/call-records.ts';
 import { isFinal } from '../effects/outbox/final-error.ts';
 import { causeOfEntry, type PlacedContext } from '../effects/outbox/message-id.ts';
 import { endCancellations } from '../effects/outbox/outbox.ts';
 import { isOutboxRequest, type OutboxRequest } from '../effects/outbox/outbox-calls.ts';
-import type { PendingTimer } from '../effects/timers.ts';
+import { logTimeOf, type PendingTimer } from '../effects/timers.ts';
 import {
   inputOfCall,
   isCall,
+  KEYS_NOT_ACTIVE,
+  keyOfCall,
   kindOfCall,
   MALFORMED,
   type MachineCall,
@@ -43,12 +46,13 @@ import {
   withIndexScope,
 } from '../values/large-map/index-scope.ts';
 import { UndoLog } from '../values/undo-log.ts';
-import { applyChanges, applyEffect } from './apply-changes.ts';
+import { applyChanges, applyEffect, type EffectStores } from './apply-changes.ts';
 import {
   type ChangeSet,
   contextOfStep,
   DELETE_TIMER,
   FAIL_TIMER,
+  KEEP_REPLY,
   lastStepOf,
 } from './change-set.ts';
 import { type LoggedChanges, packChanges } from './logged-changes.ts';
@@ -70,11 +74,11 @@ export interface TurnOptions {
   /** Is called for a timer that stays pending, since it needs an index that is being built. */
   readonly lacksIndex: (id: number) => void;
   /** The next timer, apart from those with a name that `lacksTimer` has been given. */
-  readonly nextTimer: () => PendingTimer | undefined;
+  readonly nextTimer: (aheadMs: number) => PendingTimer | undefined;
   /** A timer is due that is not in this definition. */
   readonly lacksTimer: (name: string) => void;
   /** Is called for a timer that has thrown and stays pending, since its dead letter has no room. */
-  readonly lacksRoom: (id: number, name: string, timeMs: number) => void;
+  readonly lacksRoom: (timer: PendingTimer, entry: PlacedContext) => void;
 }
 
 /** The member that writes this may be from another release, so its fields keep their names. */
@@ -128,6 +132,7 @@ export class Turn {
   readonly #options: TurnOptions;
   readonly #parts: TurnParts;
   readonly #scope: IndexScope;
+  readonly #stores: EffectStores & { readonly records: PendingRecords };
   /** The indexes that the present step has added to large maps. */
   #builds: IndexBuild[] = [];
   #hasBuilt = false;
@@ -142,6 +147,8 @@ export class Turn {
     effects.timers = contents.timers;
     effects.messages = contents.messages;
     this.#options = options;
+    const { messages, records, timers } = contents;
+    this.#stores = { messages, timers, records: new PendingRecords(records) };
     const state = new PendingState(contents.state, options.additions);
     const { rules } = definition;
     const beforeRun = () => {
@@ -177,7 +184,7 @@ export class Turn {
       if (recording !== undefined) this.#parts.state.redo(recording);
     };
     const place = { term: entry.term, machineVersion: contents.version };
-    withIndexScope(this.#scope, () => applyChanges(contents, set, place, takeRows), undefined);
+    withIndexScope(this.#scope, () => applyChanges(this.#stores, set, place, takeRows), undefined);
     this.#advance(set, entry.index);
   }
 
@@ -265,21 +272,23 @@ export class Turn {
     const { messages } = contents;
     let set: ChangeSet;
     if (kind === 'migrate' && additions?.isDue) {
-      const isTimerDue = (this.#options.nextTimer()?.dueMs ?? Number.NaN) <= entry.timeMs;
+      const isTimerDue = this.#dueTimer(entry) !== undefined;
       if (!(isTimerDue && additions.yieldsToTimers())) return this.#add(additions, given, entry);
     }
     endCancellations(messages, entry);
+    const known = kind === 'command' ? this.#replyToKey(call, entry) : undefined;
+    if (known !== undefined) return recordedCall(setOf(known), [], false);
     try {
       if (additions?.dueField !== undefined) throw additions.dueField;
       if (kind === 'command') {
         this.#fireTimers(steps, entry, Math.min(maxSteps, TIMERS_PER_COMMAND), given);
-        const reply = this.#runCommand(steps, call, buildsLater);
+        const reply = this.#runCommand(steps, call, entry, buildsLater);
         if (reply === undefined) return { needsSlices: true };
         set = setOf(reply);
       } else if (shared !== undefined) {
         const timers = Math.min(TIMERS_PER_COMMAND * shared.length, TIMERS_PER_TICK);
         this.#fireTimers(steps, entry, timers, given);
-        const replies = this.#runShared(steps, shared);
+        const replies = this.#runShared(steps, shared, entry);
         set = setOf([RETURNED, replies], true);
       } else if (kind === 'migrate') {
         this.#fireTimers(steps, entry, TIMERS_PER_TICK, given);
@@ -312,15 +321,20 @@ export class Turn {
   }
 
   /** Stops before the first command that needs an entry of its own, or that would be refused. */
-  #runShared(steps: StepRecorder, calls: readonly unknown[]): readonly MachineReply[] {
+  #runShared(
+    steps: StepRecorder,
+    calls: readonly unknown[],
+    entry: PlacedContext,
+  ): readonly MachineReply[] {
     const replies: MachineReply[] = [];
     for (const call of calls) {
       const count = steps.steps.length;
       if (replies.length === MAX_SHARED_CALLS || this.#hasBuilt) break;
       if (replies.length > 0 && !steps.hasBudget) break;
       if (!isCall(call) || kindOfCall(call) !== 'command') break;
+      if (this.#replyToKey(call, entry) !== undefined) break;
       try {
-        const reply = this.#runCommand(steps, call, false);
+        const reply = this.#runCommand(steps, call, entry, false);
         if (reply === undefined) steps.dropFailed();
         if (reply === undefined || steps.steps.length === count) break;
         replies.push(reply);
@@ -332,10 +346,19 @@ export class Turn {
     return replies;
   }
 
+  /** The reply for a command that must not run, because of its idempotency key. */
+  #replyToKey(call: MachineCall, { timeMs }: PlacedContext): MachineReply | undefined {
+    const key = keyOfCall(call);
+    if (key === undefined) return undefined;
+    if (!this.#scope.supports('idempotencyKeys')) return KEYS_NOT_ACTIVE;
+    return this.#stores.records.replyTo(key, timeMs);
+  }
+
   /** Returns undefined if the command needs `runInSlices`. */
   #runCommand(
     steps: StepRecorder,
     call: MachineCall,
+    { timeMs }: PlacedContext,
     buildsLater: boolean,
   ): MachineReply | undefined {
     const { contents, definition, runner } = this.#options;
@@ -353,8 +376,11 @@ export class Turn {
     } catch {
       return MALFORMED;
     }
+    const key = keyOfCall(call);
+    const ttlMs = definition.idempotencyTtlMs;
     const finish = () => {
       if (this.#builds.length > 0 && !buildsLater) throw NEEDS_SLICES;
+      if (key !== undefined) steps.happened([KEEP_REPLY, key, ttlMs]);
     };
     const outcome = this.#runStep(steps, {
       kind: 'command',
@@ -364,10 +390,18 @@ export class Turn {
       wrapped,
       finish,
     });
-    if (!outcome.isFailed) return outcome.reply;
+    if (!outcome.isFailed) {
+      if (key) this.#stores.records.add(key, timeMs + ttlMs, outcome.reply as MachineReply);
+      return outcome.reply;
+    }
     if (outcome.error === NEEDS_SLICES) return undefined;
     runner?.threw('command', name, outcome.error);
     return outcome.reply;
+  }
+
+  #dueTimer({ timeMs, wallMs = timeMs }: PlacedContext): PendingTimer | undefined {
+    const timer = this.#options.nextTimer(wallMs - timeMs);
+    return timer && logTimeOf(timer, wallMs - timeMs) <= timeMs ? timer : undefined;
   }
 
   /** A timer for which no budget is left is the first one of the next entry. */
@@ -377,11 +411,11 @@ export class Turn {
     most: number,
     { isOverfull }: CallToRun,
   ): void {
-    const { contents, definition, lacksRoom, lacksTimer, nextTimer } = this.#options;
+    const { contents, definition, lacksRoom, lacksTimer } = this.#options;
     const { undo } = this.#parts;
     for (let left = most; left > 0; left--) {
-      const timer = nextTimer();
-      if (timer === undefined || timer.dueMs > entry.timeMs || !steps.hasBudget) return;
+      const timer = this.#dueTimer(entry);
+      if (timer === undefined || !steps.hasBudget) return;
       const { cause = `timer ${timer.id} ${causeOfEntry(entry)}`, id, input, name } = timer;
       const run = definition.timers.get(name)?.run;
       if (run === undefined) {
@@ -407,7 +441,7 @@ export class Turn {
         undo.rollBackTo(savepoint);
         if (isOverfull && contents.messages.dead.size >= MANY_DEAD_LETTERS) {
           steps.dropFailed();
-          return lacksRoom(id, name, entry.timeMs);
+          return lacksRoom(timer, entry);
         }
         steps.replaceEffect(effect);
         applyEffect(contents, effect, context, steps.steps.at(-1)?.error);
@@ -435,7 +469,7 @@ export class Turn {
     if (!isShortened) return set;
     // The rows are right as they are. The outbox and the timers must follow the shorter request.
     undo.rollBackTo(savepoint);
-    applyChanges(contents, set, entry, () => undefined);
+    applyChanges(this.#stores, set, entry, () => undefined);
     return set;
   }
 

@@ -4,6 +4,7 @@ import { UnsupportedValue } from '../../encoding/msgpackr/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { invalidOption, isThenable } from '../../host/index.ts';
 import { isObject, isPlainObject } from '../../lib/check-arguments.ts';
+import { CallRecords } from '../effects/call-records.ts';
 import { MessageStore } from '../effects/outbox/message-store.ts';
 import { PendingTimers } from '../effects/timers.ts';
 import { type MachineContents, MachineSnapshots, WHOLE_FORMAT } from './machine-snapshot.ts';
@@ -39,6 +40,7 @@ export function copyFirstState(create: () => unknown): FirstState {
     timers: new PendingTimers(),
     messages: new MessageStore(),
     patches: new PatchLog(),
+    records: new CallRecords(),
   };
   const snapshots = new MachineSnapshots();
   const loader = new SnapshotLoader({ supported: 1 });

@@ -5,14 +5,15 @@
 //
 //   1  the state as `msgpackr()` encodes it. A `RaftNode` writes it whenever it can hold the state.
 //   2  the state in slices. `openCluster` writes it once all members read it.
-//   3  frames with timers, messages, patches, the position of a transactional machine and each
-//      `LargeMap`, and then the state in slices.
+//   3  frames with timers, messages, patches, the position of a transactional machine, the records
+//      of idempotency keys and each `LargeMap`, and then the state in slices.
 //
 // Only the plain part of a state is encoded while commands wait, and that of a transactional state
 // can come from a view. The frames always come from views, and are encoded when they are read. In a
 // part of an incremental snapshot, a map may have only its changes.
 import { createHash } from 'node:crypto';
 import { encodeValue, UnsupportedValue } from '../../encoding/msgpackr/index.ts';
+import type { CallRecords } from '../effects/call-records.ts';
 import type { MessageStore } from '../effects/outbox/message-store.ts';
 import type { PendingTimers } from '../effects/timers.ts';
 import type { EntryStore } from '../values/large-map/entry-store.ts';
@@ -22,6 +23,7 @@ import { ChunkPacker } from '../values/slices/chunk-packer.ts';
 import { encodeSlices, type StateSummary } from '../values/slices/encode-slices.ts';
 import { viewOfState } from '../values/slices/state-view.ts';
 import {
+  CALL_RECORDS,
   LENGTH_BYTES,
   OUTBOX,
   PATCH,
@@ -44,6 +46,7 @@ export interface MachineContents {
   readonly timers: PendingTimers;
   readonly messages: MessageStore;
   readonly patches: PatchLog;
+  readonly records: CallRecords;
   /** Exists if the version is transactional. */
   readonly position?: ChangePosition | undefined;
   /** The last entry that has changed it. Only `whole` and `changes` need it. */
@@ -66,7 +69,7 @@ export type CaptureSteps = Generator<undefined, CapturedState & { isFramed: bool
 
 type TaggedStore = readonly [
   tag: number,
-  store: ChangePosition | MessageStore | PatchLog | PendingTimers,
+  store: CallRecords | ChangePosition | MessageStore | PatchLog | PendingTimers,
 ];
 
 export class MachineSnapshots {
@@ -202,12 +205,14 @@ function effectsIn({
   messages,
   patches,
   position,
+  records,
   timers,
 }: MachineContents): readonly TaggedStore[] {
   const used: TaggedStore[] = timers.lastId > 0 ? [[TIMERS, timers]] : [];
   if (messages.lastNumber > 0) used.push([OUTBOX, messages]);
   if (patches.lastId > 0) used.push([PATCH, patches]);
   if (position !== undefined) used.push([POSITION, position]);
+  if (records.size > 0) used.push([CALL_RECORDS, records]);
   return used;
 }
 

@@ -3,6 +3,7 @@
 import { decodeValue } from '../../encoding/msgpackr/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { frameError } from '../../lib/bytes.ts';
+import { CallRecords } from '../effects/call-records.ts';
 import { MessageStore } from '../effects/outbox/message-store.ts';
 import { PendingTimers } from '../effects/timers.ts';
 import { keyEnd } from '../values/large-map/entry-codec.ts';
@@ -36,6 +37,7 @@ export class SnapshotLoader {
   readonly #timers = new PendingTimers();
   readonly #messages = new MessageStore();
   readonly #patches = new PatchLog();
+  readonly #records = new CallRecords();
   readonly #whole: Uint8Array[] = [];
   readonly #frames = new FrameSplitter((bytes, start, end) => this.#frame(bytes, start, end));
   readonly #slices = new SliceReader({ nextMap: () => this.#nextMap() });
@@ -82,6 +84,7 @@ export class SnapshotLoader {
       timers: this.#timers,
       messages: this.#messages,
       patches: this.#patches,
+      records: this.#records,
       position: this.#position,
     };
   }
@@ -130,6 +133,9 @@ export class SnapshotLoader {
         return;
       case TAG.PATCH:
         if (hasMore !== true) this.#patches.load(bytes.subarray(first + 1, end));
+        return;
+      case TAG.CALL_RECORDS:
+        if (hasMore !== true) this.#records.load(bytes.subarray(first + 1, end));
         return;
       case TAG.POSITION:
         this.#position = ChangePosition.read(bytes.subarray(first + 1, end));

@@ -40,6 +40,10 @@ export function cancelDeadTimer(store: MessageStore, timer: number, cause?: stri
   return true;
 }
 
+export function isIdOfDeadTimer(id: string): boolean {
+  return id.startsWith(ID_PREFIX) && /^\d+$/.test(id.slice(ID_PREFIX.length));
+}
+
 /** The ID of the timer behind a dead letter. Undefined for a message. */
 export function timerOf({ id, outcome }: StoredMessage): number | undefined {
   return outcome?.[0] === 'timer' ? Number(id.slice(ID_PREFIX.length)) : undefined;

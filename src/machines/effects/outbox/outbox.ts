@@ -44,9 +44,11 @@ export function enqueue(
   entry: ApplyContext,
   message: NewMessage,
   source: readonly [cause: string, position: number] | undefined,
+  chosenId?: string,
 ): string {
   const number = store.lastNumber + 1;
-  const id = source ? messageIdOf(source[0], source[1], message) : numberedIdOf(number, entry);
+  const id =
+    chosenId ?? (source ? messageIdOf(source[0], source[1], message) : numberedIdOf(number, entry));
   // A `done` that is run again repeats the messages and timers from before its throw.
   if (store.find(id) === undefined) addMessage(store, entry, id, message, source ? entry.index : 0);
   return id;
@@ -79,6 +81,17 @@ export function addMessage(
     outcome: undefined,
     isCancelled: false,
   });
+}
+
+/**
+ * A step's cancellation. It leaves a message whose handler is running or has ended, because the
+ * machine must learn that outcome.
+ */
+export function cancelMessage(store: MessageStore, entry: ApplyContext, id: string): boolean {
+  const message = store.find(id);
+  if (message === undefined || message.state === 'running' || message.outcome) return false;
+  remove({ entry, isRevised: true, store }, message.number);
+  return true;
 }
 
 export function exchange(step: OutboxStep, request: Exchange): ExchangeReply {

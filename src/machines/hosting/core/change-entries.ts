@@ -18,6 +18,8 @@ import {
 
 const CHANGES_START = Buffer.from('\xde\x00\x04\xa4type\xa7changes\xa7machine', 'latin1');
 const PAUSE_START = Buffer.from('\xde\x00\x06\xa4type\xadpause-machine', 'latin1');
+/** A repeat that ran before the purge was applied would log an erased result after the purge. */
+const PURGE_START = Buffer.from('\xde\x00\x01\xa4type\xa5purge', 'latin1');
 const APPLIED_ENTRY: Projection = { parts: { set: APPLIED_CHANGES } };
 const CODEC = /* @__PURE__ */ msgpack();
 const CHECKSUM = new DataView(new ArrayBuffer(8));
@@ -46,7 +48,7 @@ export function signCall({ call, machine }: CustomCall, by: string, checksum?: n
 
 export function roleOfCommand(bytes: Uint8Array, at: number): CommandRole | undefined {
   if (beginsCustomCall(bytes, at)) return 'call';
-  if (begins(bytes, at, PAUSE_START)) return 'barrier';
+  if (begins(bytes, at, PAUSE_START) || begins(bytes, at, PURGE_START)) return 'barrier';
   return begins(bytes, at, CHANGES_START) ? 'changes' : undefined;
 }
 

@@ -144,7 +144,7 @@ export class ClusterMachine
       stages: this.stages,
       replayEditedCommands: options.replayEditedCommands === true,
       birth: () => keys.birth,
-      keysVersion: () => keys.versionInForce,
+      keysVersion: () => this.observer?.keysVersion() ?? keys.versionInForce,
       progressed: this.#progressed,
       changed: this.changes.report,
       observer: () => this.observer,

@@ -37,6 +37,8 @@ export interface ClusterObserver extends MachineObserver<SupervisedMachine> {
   readonly startGate: CallGate;
   readonly requests: RequestAmender;
   readonly states: Pick<MachineGuard, 'removalObstacle'>;
+  /** The active version of the keys, which the keys themselves learn only at their next command. */
+  keysVersion(): number;
   reasons(): readonly GuardReason[];
   waiting(): readonly WaitingVersion[];
   refusalOf(command: unknown): CoxswainError | undefined;

@@ -29,6 +29,7 @@ import {
   fieldsOf,
   isBuiltIn,
   isQuery,
+  keyOfCall,
   kindOfCall,
   type LoggedChanges,
   type MachineCall,
@@ -142,10 +143,11 @@ export class DefinedPart implements MachinePart {
     return machine?.unbuiltIndex(this.#declared);
   }
 
-  /** True if a tick has passed the deadline of a transactional machine. */
-  get hasDueTimers(): boolean {
+  /** True if a tick has passed the deadline of a transactional machine, or `wallMs` a date. */
+  hasDueTimers(wallMs: number): boolean {
     if (this.supervised?.isTransactional !== true) return false;
-    return (this.nextDeadlineMs() ?? Number.POSITIVE_INFINITY) <= this.#tickedMs;
+    const dueMs = this.#deadlineMs(wallMs - this.#tickedMs) ?? Number.POSITIVE_INFINITY;
+    return dueMs <= this.#tickedMs;
   }
 
   /** Exists once it is active, unless its log holds commands. */
@@ -212,7 +214,11 @@ export class DefinedPart implements MachinePart {
     const set = unpackChanges(logged);
     const step = (entry: ApplyContext) => {
       for (const { rows } of set.steps) running.meter.rowBytes += rows?.length ?? 0;
-      return running.machine.commit(logged, entry);
+      const { timers } = running.machine.effects;
+      const { firstDateMs } = timers;
+      const reply = running.machine.commit(logged, entry);
+      if (timers.firstDateMs < firstDateMs) this.#deps.observer()?.wake();
+      return reply;
     };
     const reply = running.apply(titleOfChanges(set), new MachineContext(context, running), step);
     if (set.steps[0]?.name === ADDITION) {
@@ -252,16 +258,15 @@ export class DefinedPart implements MachinePart {
     return this.#running.query(call);
   }
 
+  /** A date needs no tick, since `due-timers.ts` watches the time of day. */
   nextDeadlineMs(): number | undefined {
-    const { condition, machine, may } = this.#running;
-    const mayTick = may.apply && !condition.refusesTicks && !this.#isPaused;
-    return mayTick ? machine.nextDeadlineMs() : undefined;
+    return this.#deadlineMs(Number.NEGATIVE_INFINITY);
   }
 
   tick(context: ApplyContext): void {
     const running = this.#running;
     this.#tickedMs = context.timeMs;
-    if (this.hasDueTimers) this.#deps.observer()?.wake();
+    if (this.hasDueTimers(context.wallMs ?? context.timeMs)) this.#deps.observer()?.wake();
     if (!running.isTransactional && !this.#isPaused)
       running.tick(new MachineContext(context, running));
   }
@@ -290,6 +295,9 @@ export class DefinedPart implements MachinePart {
     // The commands of a shared call are then sent singly.
     if (isQuery(call) || isBuiltIn(call)) return callsIn(call) === undefined;
     if (machine.whenFull.includes(nameOfCall(call))) return true;
+    // A repeat adds nothing, and must not be told that its command was not applied.
+    const key = keyOfCall(call);
+    if (key !== undefined && machine.contents.records.find(key[0]) !== undefined) return true;
     return machine.isAllowedOverQuota?.(call) === true;
   }
 
@@ -434,6 +442,12 @@ export class DefinedPart implements MachinePart {
 
   get #running(): SupervisedMachine {
     return this.supervised as SupervisedMachine;
+  }
+
+  #deadlineMs(aheadMs: number): number | undefined {
+    const { condition, machine, may } = this.#running;
+    const mayTick = may.apply && !condition.refusesTicks && !this.#isPaused;
+    return mayTick ? machine.nextDeadlineMs(aheadMs) : undefined;
   }
 
   #reportAdditions({ steps }: ChangeSet, entry: ApplyContext): void {

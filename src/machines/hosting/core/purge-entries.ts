@@ -1,6 +1,6 @@
-// What the command `purge` does to the replicated state. It blanks the patches of every machine,
-// and stores its own index in a key. Snapshots have that key, so a member that has missed the
-// entry, or has crashed since, still learns that it has to remove its files.
+// What the command `purge` does to the replicated state. It blanks the patches and kept results of
+// every machine, and stores its own index in a key. Snapshots have that key, so a member that has
+// missed the entry, or has crashed since, still learns that it has to remove its files.
 import type { ApplyContext } from '../../../contracts/index.ts';
 import type { KvCommand, KvMachine } from '../../../kv/index.ts';
 import type { PurgeQuery, PurgeReport, PurgeStatus } from '../../../kv/purge/index.ts';
@@ -43,7 +43,11 @@ export class PurgeEntries {
     entry: ApplyContext,
   ): unknown {
     for (const each of machines.filter(({ name }) => !paused.includes(name))) {
-      const blank = () => each.machine.contents.patches.blank();
+      const blank = () => {
+        const { patches, records } = each.machine.contents;
+        patches.blank();
+        records.blank();
+      };
       each.change(blank, new MachineContext(entry, each));
     }
     if (paused.length > 0) return false;

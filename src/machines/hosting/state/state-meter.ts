@@ -58,11 +58,11 @@ export class StateMeter {
     return this.#owner.isTransactional ? this.#views : undefined;
   }
 
-  /** A generous estimate of the memory for all written rows, and for the timers and messages. */
+  /** A generous estimate of the memory for all written rows, and for all effects. */
   get writtenBytes(): number {
     const contents = this.views && this.#owner.machine.contents;
-    const effectBytes = contents ? contents.timers.heapBytes + contents.messages.heapBytes : 0;
-    return MEMORY_PER_BYTE * this.rowBytes + effectBytes;
+    const effects = contents ? [contents.timers, contents.messages, contents.records] : [];
+    return effects.reduce((sum, each) => sum + each.heapBytes, MEMORY_PER_BYTE * this.rowBytes);
   }
 
   /** By how much `writtenBytes` has grown since the latest measurement. */

@@ -236,6 +236,10 @@ export class Supervisor implements ClusterObserver {
     return this.#comparisons.isUnequal(name) || this.#repairs.isUnderWay(name) || !may.answer;
   }
 
+  keysVersion(): number {
+    return this.#deps.node.status().machineVersion;
+  }
+
   isBehind(): boolean {
     if (this.#electedAt > 0 && this.#deps.node.status().applied >= this.#electedAt)
       this.#electedAt = 0;
@@ -418,10 +422,11 @@ export class Supervisor implements ClusterObserver {
     const troubled = machine.inForce.filter(isTroubled).map(({ name }) => name);
     const waiting = troubled.filter((name) => !this.#repairs.isUnderWay(name));
     const additionsMs = this.additions.step();
-    this.#timers.step(status);
+    const timersMs = this.#timers.step(status);
     return Math.min(
       always,
       additionsMs,
+      timersMs,
       this.#starts.step(status),
       this.#comparisons.step(),
       this.#repairs.step(),

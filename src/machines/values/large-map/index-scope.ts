@@ -18,8 +18,10 @@ export type IndexBuild = () => boolean;
 export type StepRule =
   | 'abridgedCursors'
   | 'boundTypes'
+  | 'datesAndIds'
   | 'declaredShape'
   | 'definedBounds'
+  | 'idempotencyKeys'
   | 'indexLists'
   | 'keptLeases'
   | 'migratedIndexes'

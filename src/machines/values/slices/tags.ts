@@ -47,6 +47,7 @@ export const SLICES_BEGIN = 131;
 export const OUTBOX = 132;
 export const PATCH = 133;
 export const POSITION = 134;
+export const CALL_RECORDS = 135;
 /** Follows `MAP_BEGINS` of a whole map: the definitions of its indexes, as JSON. */
 export const INDEXES = 140;
 
