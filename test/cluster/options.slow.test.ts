@@ -6,6 +6,8 @@ import { openCluster } from 'coxswain/cluster';
 import { ManualClock } from 'coxswain/testkit';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { checkClusterOptions } from '../../src/cluster/options/check-options.ts';
+import { ConflictDetector, resolvers } from '../../src/conflicts/index.ts';
+import { PullStrategy, VersionManager } from '../../src/sync/index.ts';
 import { Bank } from '../support/open-cluster/bank.ts';
 import {
   freeAddress,
@@ -30,6 +32,8 @@ test.each([
   [{ upgradeFromPlain: true, tls: () => ({}) }, {}, /^upgradeFromPlain works only with a secret/],
   [{ node: { snapshot: { maxParts: 2 } }, snapshotParts: 3 }, {}, /give only one/],
   [{ resolver: 'newest' }, {}, /resolver is "newest"/],
+  [{ detector: () => true }, {}, /detector is .*a ConflictDetector/],
+  [{ strategies: ['push'] }, {}, /strategies is .*a list of strategies/],
   [{ url: 'http://a' }, {}, /no option 'url'/],
   [{}, { COXSWAIN_MEMBER: THREE }, /no variable COXSWAIN_MEMBER; accepted: .*COXSWAIN_MEMBERS/],
   [{}, { coxswain_id: 'b' }, /no variable coxswain_id/],
@@ -215,4 +219,29 @@ test('the resolver decides the conflicts between sites', async () => {
   await expect
     .poll(colours, PATIENTLY)
     .toMatchObject([{ content: 'decided' }, { content: 'decided' }]);
+});
+
+test('the strategies and the detector of a cluster apply to its peers', async () => {
+  const http = await freeAddress();
+  const common = { peerSecret: SECRET, replicate: 'app', resolver: resolvers.manual() };
+  const siteOf = async (options) =>
+    open({ data: tempFolder(), members: `a=${await freeAddress()}`, ...common, ...options });
+  const detector = new ConflictDetector({ forbids: (_, remote) => remote.deleted });
+  const us = await siteOf({ site: 'us', http, peers: 'eu' });
+  const strategies = [new PullStrategy()];
+  const eu = await siteOf({ site: 'eu', peers: `us=http://${http}`, strategies, detector });
+  await eu.keys('app').set('unsent', 1);
+  const { revision } = await us.keys('app').set('kept', 2);
+  await eu.sync.waitFor('us', { taken: revision });
+  await eu.sync.waitFor('us', { taken: (await us.keys('app').delete('kept')).revision });
+  expect((await eu.keys('app').get('kept'))?.content).toBe(2);
+  expect(await us.keys('app').get('unsent')).toBeUndefined();
+});
+
+test("a VersionManager watches the keys of a cluster's proposer", async () => {
+  const { proposer } = await open({ data: ':memory:' });
+  const versions = new VersionManager({ proposer, namespace: 'app' });
+  const next = versions.watch({ key: 'notice' }).next();
+  await versions.createVersion('notice', 'Open');
+  expect(JSON.stringify((await next).value)).toContain('"content":"Open"');
 });

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import {
   copyFileSync,
+  cpSync,
   existsSync,
   mkdirSync,
   readFileSync,
@@ -9,10 +10,10 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
-import { isBuiltin } from 'node:module';
+import { createRequire, isBuiltin } from 'node:module';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freeAddress } from '../support/open-cluster/members.ts';
@@ -26,6 +27,7 @@ import {
 import { unnameableTypes } from '../support/package/unnameable-types.ts';
 
 const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url));
+const TSX = createRequire(import.meta.url).resolve('tsx');
 const MEMBER_ADDRESS = await freeAddress();
 /** A busy machine takes long to build. */
 const PATIENCE_MS = 240_000;
@@ -244,6 +246,19 @@ describe('a host', () => {
     expect(printed).toContain('5 members');
     expect(printed).toContain('one leader lost, nothing acknowledged with it');
   });
+
+  it(
+    'runs the example of two clusters with their own sync parts',
+    () => {
+      // Node.js strips no types inside `node_modules`, so a user copies the examples out.
+      cpSync(join(packed.root, 'examples'), join(packed.host, 'examples'), { recursive: true });
+      writeFileSync(join(packed.host, 'examples/package.json'), '{"type":"module"}');
+      const args = ['--import', pathToFileURL(TSX).href, 'examples/26-sync-parts/main.ts'];
+      const printed = execFileSync('node', args, { cwd: packed.host, encoding: 'utf8' });
+      expect(printed).toContain('eu still has the buyers ann');
+    },
+    PATIENCE_MS,
+  );
 
   it('reads the manifest', () => {
     const code = "console.log(JSON.stringify(require('coxswain/package.json').name));";

@@ -15,6 +15,7 @@ import {
   wholeNumber,
   withMethods,
 } from '../../lib/check-arguments.ts';
+import { DETECTOR } from '../../lib/sync-rules.ts';
 
 const OPTIONS: Rules = {
   proposer: withMethods('propose', 'read'),
@@ -25,7 +26,7 @@ const OPTIONS: Rules = {
   maxConflicts: wholeNumber(1),
   maxConflictBytes: wholeNumber(1),
   logger: withMethods('info', 'warn'),
-  detector: withMethods('detect'),
+  detector: DETECTOR,
   // `checkResolver` checks it.
   resolver: ANYTHING,
   resolverTimeoutMs: wholeNumber(1, MAX_TIMER_MS),

@@ -16,6 +16,7 @@ import {
   withMethods,
 } from '../../lib/check-arguments.ts';
 import { checkGrantedNames } from '../../lib/grants.ts';
+import { STRATEGIES } from '../../lib/sync-rules.ts';
 import { METADATA_NAMESPACE, type SyncStrategy } from '../protocol/index.ts';
 import type { VersionPlanner } from '../receiver/version-planner.ts';
 
@@ -29,7 +30,7 @@ export interface SyncPeer {
    * ways.
    */
   readonly addresses?: readonly string[];
-  /** Default: a `PushStrategy` and a `PullStrategy` without options. */
+  /** Default: the `strategies` of the engine. */
   readonly strategies?: readonly SyncStrategy[];
   /**
    * A peer without `addresses` is considered lost once it has sent no request for this long, in ms.
@@ -94,6 +95,11 @@ export interface SyncEngineOptions {
   /** The sites to replicate with. `addPeer` adds others later. */
   readonly peers?: readonly SyncPeer[];
   /**
+   * The strategies for each peer that has none of its own. Default: a `PushStrategy` and a
+   * `PullStrategy` without options.
+   */
+  readonly strategies?: readonly SyncStrategy[];
+  /**
    * The maximum number of dead letters from one peer. At the limit, a batch that would add more is
    * refused, and replication from that peer stalls until some are removed. Default 10 000.
    */
@@ -123,12 +129,6 @@ const ADDRESSES: Rule = {
   accepts: (value) =>
     Array.isArray(value) && value.every((one) => typeof one === 'string' && one !== ''),
 };
-const STRATEGIES: Rule = {
-  accepted: 'a list of strategies, such as a PushStrategy',
-  accepts: (value) =>
-    Array.isArray(value) &&
-    value.every((one) => withMethods('due').accepts(one) && 'batch' in one && 'direction' in one),
-};
 
 /** Replication metadata and conflict records are local to each site. */
 const NAMESPACE: Rule = {
@@ -149,6 +149,7 @@ const OPTIONS: Rules = {
   receiverOf: FUNCTION,
   carrier: withMethods('open', 'ask', 'close'),
   peers: LIST,
+  strategies: STRATEGIES,
   maxDeadLetters: wholeNumber(1),
   maxTombstones: wholeNumber(1),
   clock: CLOCK,

@@ -151,3 +151,15 @@ test.each([
   },
   LONG_MS,
 );
+
+test(
+  'serve gives the cluster the resolver in a module',
+  async () => {
+    const { run, write } = await place();
+    write('wrong.mjs', "export const resolver = 'newest';");
+    const failure = { code: 2, stderr: expect.stringContaining('resolver is "newest"') };
+    const serving = run('serve', '--data', 'a', '--resolver', 'wrong.mjs');
+    await expect(serving).rejects.toMatchObject(failure);
+  },
+  LONG_MS,
+);

@@ -1,9 +1,9 @@
-// Loads the module in `serve --machines`, and finds the machines among its exports. The module may
-// import another copy of this library, so a machine is recognised by its methods.
+// Loads the modules in `serve --machines` and `--resolver`, and finds those among their exports. A
+// module may import another copy of this library, so a machine is recognised by its methods.
 import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { OwnMachines } from '../cluster/index.ts';
+import type { ClusterOptions, OwnMachines } from '../cluster/index.ts';
 import { CommandUsageError } from '../host/argument-parser/index.ts';
 import { isObject, isPlainObject, withMethods } from '../lib/check-arguments.ts';
 
@@ -16,6 +16,9 @@ export interface LoadedMachines {
   readonly skipped: readonly string[];
 }
 
+type SyncParts = Pick<ClusterOptions, (typeof SYNC_PARTS)[number]>;
+
+const SYNC_PARTS = ['resolver', 'detector', 'strategies'] as const;
 const DEFINED = withMethods('create', 'on');
 const EXAMPLE = 'export const machines = { bank: Bank, total: () => new Total() }';
 const TYPESCRIPT = /\.[cm]?tsx?$/;
@@ -25,7 +28,7 @@ const NO_TYPESCRIPT =
 
 /** Rejects with `CommandUsageError`. */
 export async function loadMachines(file: string): Promise<LoadedMachines> {
-  const exports = exportsOf(await load(file));
+  const exports = exportsOf(await load('--machines', file));
   const hasList = exports['machines'] !== undefined;
   const list = hasList ? exports['machines'] : exports['default'];
   const entries = Object.entries(exports).filter(([name]) => name !== 'default');
@@ -42,6 +45,21 @@ export async function loadMachines(file: string): Promise<LoadedMachines> {
   return { machines, skipped: functions.map(([name]) => name) };
 }
 
+/** `openCluster` checks the parts. Rejects with `CommandUsageError`. */
+export async function loadResolver(file: string): Promise<SyncParts> {
+  const loaded = await load('--resolver', file);
+  const inner = loaded['default'];
+  const hasParts = (exports: unknown) => SYNC_PARTS.some((name) => name in Object(exports));
+  const isWrapped = hasParts(inner) || Object(inner).__esModule === true;
+  const exports = isWrapped ? (inner as Exports) : loaded;
+  const { detector, resolver = exports['default'], strategies } = exports;
+  if ((resolver ?? detector ?? strategies) === undefined) {
+    const example = 'export const resolver = resolvers.manual()';
+    throw new CommandUsageError(`${file} exports no resolver. Add a line such as: ${example}`);
+  }
+  return { resolver, detector, strategies } as SyncParts;
+}
+
 /** Node.js shows `module.exports` as the default export, and finds only some of its names. */
 function exportsOf(loaded: Exports): Exports {
   const inner = loaded['default'] as Exports | undefined;
@@ -53,12 +71,12 @@ function isList(value: unknown): boolean {
   return isPlainObject(value) && !DEFINED.accepts(value);
 }
 
-async function load(file: string): Promise<Exports> {
+async function load(flag: string, file: string): Promise<Exports> {
   const path = resolve(file);
   const found = existsSync(path) ? statSync(path) : undefined;
   if (found?.isFile() !== true) {
     const what = found === undefined ? 'does not exist' : 'is not a file';
-    throw new CommandUsageError(`the module in --machines ${what}: ${path}`);
+    throw new CommandUsageError(`the module in ${flag} ${what}: ${path}`);
   }
   try {
     return await import(pathToFileURL(path).href);
