@@ -134,6 +134,9 @@ async function assembleDirection(
   const rules = { isFromPrimary: isPrimary, resolvesCollisions: collisions === 'resolve' };
   const sink = new SqlSink(twoWayDialect(to, rules, clock), {
     ...common,
+    get tables() {
+      return source.mappings;
+    },
     source: postgresInspector(from),
     takeOver,
     writeAs: 'replica',

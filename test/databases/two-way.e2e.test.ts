@@ -118,6 +118,103 @@ describe.skipIf(server === undefined)('two-way tables', () => {
       await apart(sync, [primary, 'update @ set n = null']);
       expect(await rows()).toBe('(1,p,)');
     });
+
+    test.each(['before the start', 'later'])(
+      'keep the value of a new column that has not been copied, in a row from %s',
+      async (when) => {
+        await create();
+        const insert = "insert into @ values (1, 'old'), (2, 'old')";
+        if (when !== 'later') await Promise.all([run(primary, insert), run(secondary, insert)]);
+        const sync = await start({ conflicts });
+        if (when === 'later') await apart(sync, [primary, insert]);
+        await apart(
+          sync,
+          [secondary, 'alter table @ add n int, add doc json; update @ set n = 7'],
+          [primary, 'alter table @ add n int, add doc json'],
+          [primary, "update @ set v = 'first'; update @ set v = 'p'"],
+          [primary, 'update @ set n = 8 where id = 2'],
+        );
+        await sync.caughtUp();
+        expect(await rows()).toBe('(1,p,7,) (2,p,8,)');
+        // Once the column has been copied, the whole row wins again.
+        await apart(sync, [secondary, "update @ set doc = '1'"], [primary, "update @ set v = 'q'"]);
+        expect(await rows()).toBe('(1,q,7,) (2,q,8,)');
+      },
+    );
+
+    test.each([
+      ['a delete', 'delete from @ where id = 1', (v: string) => `insert into @ values (1, '${v}')`],
+      ['a truncate', 'truncate @', (v: string) => `insert into @ values (1, '${v}')`],
+      [
+        'another key',
+        'update @ set id = 2',
+        (v: string) => `update @ set id = 1, v = '${v}' where id = 2`,
+      ],
+    ])('keep two rows that got a key again after %s', async (_, removal, insert) => {
+      await create();
+      await run(primary, "insert into @ values (1, 'old')");
+      const sync = await start({ conflicts });
+      await apart(sync, [secondary, removal]);
+      await apart(sync, [primary, insert('p')], [secondary, insert('s')]);
+      expect([await inEach(), await codes(sync)]).toEqual([['(1,p)', '(1,s)'], COLLISIONS]);
+      await run(primary, 'delete from @');
+      await sync.caughtUp();
+      expect(await rows()).toBe('(1,s)');
+    });
+
+    test('replace a row by a later one with its key, and never the later one', async () => {
+      await create();
+      await run(primary, "insert into @ values (1, 'old')");
+      const sync = await start({ conflicts });
+      const replace = (v: string) => `delete from @; insert into @ values (1, '${v}')`;
+      await apart(sync, [primary, replace('a')], [primary, replace('b')]);
+      await apart(sync, [secondary, replace('c')]);
+      expect(await rows()).toBe('(1,c)');
+      await apart(sync, [secondary, replace('d')], [primary, 'delete from @']);
+      expect(await rows()).toBe('(1,d)');
+      await apart(sync, [secondary, replace('e')], [primary, "update @ set v = 'p'"]);
+      expect([await inEach(), await codes(sync)]).toEqual([['(1,p)', '(1,e)'], COLLISIONS]);
+      await apart(sync, [secondary, 'delete from @']);
+      expect(await rows()).toBe('(1,p)');
+    });
+  });
+
+  test.each([
+    ['drops a column', 'drop old', ['id', 'v'], '(1,s,500,A) (2,p,600,B) (4,new,10,NEW)'],
+    [
+      'renames a column',
+      'rename v to w',
+      ['id', 'w'],
+      '(1,s,500,0,A) (2,p,600,0,B) (4,new,10,0,NEW)',
+    ],
+    [
+      'renames the key',
+      'rename id to k',
+      ['k', 'v'],
+      '(1,s,500,0,A) (2,p,600,0,B) (4,new,10,0,NEW)',
+    ],
+  ])('lose no write to a migration that adds a column and %s', async (_, change, [id, v], end) => {
+    await create('id int primary key, v text, n int, old int not null');
+    await run(primary, "insert into @ values (1, 'a', 10, 0), (2, 'b', 10, 0), (3, 'c', 10, 0)");
+    const sync = await start();
+    const fill = "(array['A', 'B', 'C', 'NEW'])[id]";
+    const migration = `alter table @ add up text; update @ set up = ${fill};
+      alter table @ alter up set not null; alter table @ ${change}`;
+    await run(secondary, migration);
+    const waiting = sync.caughtUp();
+    const arrives = (pool, text: string) =>
+      expect.poll(async () => (await run(pool, text)).rowCount, patiently).toBe(1);
+    await run(secondary, `update @ set ${v} = 's' where ${id} = 1; delete from @ where ${id} = 3`);
+    await arrives(primary, "select from @ where v = 's' and (select count(*) from @) = 2");
+    await run(primary, "update @ set n = 500 where id = 1; update @ set v = 'p' where id = 2");
+    await arrives(secondary, `select from @ where ${v} = 'p'`);
+    await run(secondary, `update @ set n = 600 where ${id} = 2`);
+    await arrives(primary, 'select from @ where n = 600');
+    await run(primary, "insert into @ values (4, 'new', 10, 0)");
+    await run(primary, migration);
+    await waiting;
+    await sync.caughtUp();
+    expect(await rows()).toBe(end);
   });
 
   test.each([
@@ -558,10 +655,21 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     await run(primary, "insert into @ values (1, 'old')");
     await (await start()).close();
     await pair.both(`delete from coxswain.row_version;
-      alter table coxswain.row_version drop origin, drop width, drop undecided`);
+      alter table coxswain.row_version drop origin, drop width, drop undecided,
+        drop reused_in_primary, drop reused_in_secondary, drop pairs`);
     const sync = await start();
     await apart(sync, [secondary, "update @ set v = 's'"]);
     expect(await rows()).toBe('(1,s)');
+  });
+
+  test('keep two rows that got a key which 0.2 has deleted', async () => {
+    await pair.both('drop schema if exists coxswain cascade; drop table if exists stored');
+    await pair.both(await readFile('test/released/two-way-0.2.sql', 'utf8'));
+    table = 'stored';
+    const sync = await start();
+    const insert = (v: string) => `insert into @ values (1, 'ä', '${v}')`;
+    await apart(sync, [primary, insert('p')], [secondary, insert('s')]);
+    expect(await codes(sync)).toEqual(COLLISIONS);
   });
 
   test('honour the origins and widths that 0.9 has stored', async () => {
@@ -572,7 +680,9 @@ describe.skipIf(server === undefined)('two-way tables', () => {
     const sync = await start({ tables: ['stored'] });
     expect(await sync.rejected()).toMatchObject([{ key: { id: '1' } }, { key: { id: '1' } }]);
     const shared = await pair.same('select * from stored where id > 1 order by id');
-    expect(shared).toEqual(['(2,new,2)', '(3,new,3)']);
+    expect(shared).toEqual(['(2,new,2)', '(3,new,3)', '(4,reused,4)']);
+    const reuse = 'select from coxswain.row_version where reused_in_secondary = 1790000000000003';
+    expect((await primary.query(reuse)).rowCount).toBe(1);
   });
 
   test('need only the rights that their errors name, and leave nothing behind', async () => {

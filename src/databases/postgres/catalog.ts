@@ -7,6 +7,8 @@ import { readTableName } from './table-name.ts';
 
 export interface CatalogColumn {
   readonly name: string;
+  /** Its number in the table, which a rename keeps. */
+  readonly number: number;
   /**
    * The type without a length or precision, to which values are cast. A cast to `varchar(5)` would
    * truncate a string that is too long; without the length, the column refuses it. For the same
@@ -80,7 +82,7 @@ const COLUMNS = `
     has_column_privilege(attrelid, attnum, 'select'),
     has_column_privilege(attrelid, attnum, 'insert')
       and has_column_privilege(attrelid, attnum, 'update'),
-    xmin, (select not collisdeterministic from pg_collation where oid = attcollation)
+    xmin, (select not collisdeterministic from pg_collation where oid = attcollation), attnum
   from pg_attribute where attrelid = $1::oid and attnum > 0 and not attisdropped order by attnum`;
 
 /** One row for each column of each unique index, the primary key first. */
@@ -170,6 +172,7 @@ function columnOf(row: readonly ColumnValue[]): CatalogColumn {
   const is = (at: number) => isTrue(row[at]);
   return {
     name,
+    number: Number(row[11]),
     type,
     fullType,
     isNullable: is(3),

@@ -217,6 +217,8 @@ export interface SinkDialect<Column extends StoredColumn> {
   readonly label: string;
   /** The name of the table of cursors, for messages. */
   readonly cursorTable: string;
+  /** Whether a table may require columns that its source lacks. New rows are then rejected. */
+  readonly keepsOwnColumns?: true;
   /** The statements that create the tables of the `StreamStore`. */
   readonly ddl: readonly string[];
   readonly syntax: DesignSyntax;

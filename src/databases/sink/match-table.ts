@@ -186,20 +186,27 @@ export function explainMissingKey<Column extends StoredColumn>(
   return `is partitioned by ${other ?? 'an expression'}, so it ${problem}; ${remedy}`;
 }
 
+/** The columns that need a value, and get none from the source. */
+export function findUnfilled<Column extends StoredColumn>(
+  { columns }: StoredTable<Column>,
+  paired: readonly StoredColumn[],
+): readonly Column[] {
+  return columns.filter(
+    ({ hasDefault, isGenerated, isNullable, name }) =>
+      !(hasDefault || isGenerated || isNullable || paired.some((each) => each.name === name)),
+  );
+}
+
 /** `paired` has a column for each column of the source, and `stored` an index on its key. */
 export function matchTable<Column extends StoredColumn>(
-  dialect: Pick<SinkDialect<Column>, 'label' | 'proposeOptional'>,
+  dialect: Pick<SinkDialect<Column>, 'keepsOwnColumns' | 'label' | 'proposeOptional'>,
   from: SourceTable,
   stored: StoredTable<Column>,
   paired: readonly TargetColumn<Column>[],
 ): TargetTable<Column> {
   const refuse = (problem: string) => schemaError(dialect.label, from, problem);
-  const filled = new Set(paired.map(({ name }) => name));
   const key = pairKey(from, paired);
-  const unfilled = stored.columns.find(
-    ({ hasDefault, isGenerated, isNullable, name }) =>
-      !(hasDefault || isGenerated || isNullable || filled.has(name)),
-  );
+  const [unfilled] = dialect.keepsOwnColumns ? [] : findUnfilled(stored, paired);
   if (unfilled !== undefined) {
     const problem = `needs a value for ${unfilled.name}, which the source does not have`;
     if (stored.primaryKey?.includes(unfilled.name)) {

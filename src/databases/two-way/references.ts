@@ -83,7 +83,9 @@ export async function readParents(
     from ${child.sql} t join ${parent.sql} p on ${isParent} where ${isRow} offset 0) found`;
   const { rows: found } = await connection.query(text, values);
   const keys = found.map((each) =>
-    Object.fromEntries(parent.key.map(({ name }, at) => [name, each[at + 1] ?? null])),
+    Object.fromEntries(
+      parent.key.map(({ name, source = name }, at) => [source, each[at + 1] ?? null]),
+    ),
   );
   const states = await readRowStates(connection, parent, keys);
   for (const [at, [n, ...key]] of found.entries()) {

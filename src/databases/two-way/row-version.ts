@@ -16,6 +16,10 @@
 // Versions only order the states of one row. Two rows with the same key are told apart by their
 // origins: a database draws one when it first writes a key, and the origin travels with the row.
 // Rows that were found equal have the origin 0, which matches every other.
+//
+// A key may be used again after a delete. So each state also says when each database last did that,
+// as a version vector: a row has replaced another one if it has seen all reuses that the other one
+// has, and a later one. If each has a reuse that the other one lacks, they are different rows.
 
 /** How a conflict is resolved: the later write wins, or that of the primary database. */
 export type TwoWayRule = 'newerWins' | 'primaryWins';
@@ -31,7 +35,9 @@ export interface RowState extends RowVersion {
   readonly origin: bigint | undefined;
   /** Whether the origin is stored for this key. */
   readonly isRecorded: boolean;
-  /** The columns that the table of the last write did not have yet. */
+  /** When the primary and the secondary last gave this key to a new row; 0 if never. */
+  readonly reuses: readonly [primary: bigint, secondary: bigint];
+  /** The new columns whose values were neither written here nor compared with the other side. */
   readonly undecided: readonly string[];
 }
 
@@ -48,24 +54,32 @@ export function judge(
   isDifferent: boolean,
   { isFromPrimary, resolvesCollisions }: JudgingRules,
 ): 'take' | 'keep' | 'collision' {
-  if (resolvesCollisions || !isDifferent || !areStrangers(incoming, local)) {
-    return wins(incoming, local, isFromPrimary) ? 'take' : 'keep';
-  }
+  const isTaken = wins(incoming, local, isFromPrimary);
+  const [winner, loser] = isTaken ? [incoming, local] : [local, incoming];
+  // A write to a row must not destroy the row that has replaced it.
+  const losesRow = areStrangers(incoming, local) || (loser.isPresent && hasReuse(loser, winner));
+  if (resolvesCollisions || !isDifferent || !losesRow) return isTaken ? 'take' : 'keep';
   // A delete removes only its own row. A row without an origin may or may not be that one.
   const present = [incoming, local].filter(({ isPresent }) => isPresent);
   if (present.length > 1 || present[0]?.origin === undefined) return 'collision';
   return incoming.isPresent ? 'take' : 'keep';
 }
 
-/** Whether nothing shows that the two are states of one row. */
+/** Whether `one` comes from a reuse of the key that `other` has not seen. */
+export function hasReuse(one: RowState, other: RowState): boolean {
+  return one.reuses[0] > other.reuses[0] || one.reuses[1] > other.reuses[1];
+}
+
+/** Whether nothing shows that the two are states of one row, or that one has replaced the other. */
 export function areStrangers(one: RowState, other: RowState): boolean {
+  if (hasReuse(one, other) && hasReuse(other, one)) return true;
   const isBlank = ({ isPresent, major, minor }: RowState) =>
     !isPresent && major === 0n && minor === 0n;
   if ([one, other].some((each) => each.origin === 0n || isBlank(each))) return false;
   return one.origin === undefined || one.origin !== other.origin;
 }
 
-/** A write decides only the columns that its table had. Returns those that the loser provides. */
+/** Returns the columns that the winner has not decided, and the loser has. */
 export function takenFromLoser(
   winner: RowState,
   loser: RowState,
@@ -77,7 +91,12 @@ export function takenFromLoser(
 
 /** The state of the winner, once it has the values of `takenFromLoser`. */
 export function mergeStates(winner: RowState, loser: RowState): RowState {
-  if (!winner.isPresent) return { ...winner, undecided: [] };
+  if (!winner.isPresent) {
+    // The loser's row may still be on its way, and must not count as newer than its tombstone.
+    const latest = (at: 0 | 1) =>
+      (winner.reuses[at] > loser.reuses[at] ? winner : loser).reuses[at];
+    return { ...winner, reuses: [latest(0), latest(1)], undecided: [] };
+  }
   if (!loser.isPresent) return winner;
   const origin = winner.origin === loser.origin ? winner.origin : 0n;
   const undecided = winner.undecided.filter((name) => loser.undecided.includes(name));
@@ -107,13 +126,17 @@ export function newOrigin(isPrimary: boolean): string {
   return isPrimary ? NOW : `-${NOW}`;
 }
 
+/** The SQL expression for a time of the hybrid logical clock that follows `last`. */
+export function timeAfter(last: string): string {
+  return `greatest(${NOW}, ${last} + 1)`;
+}
+
 /** The SQL expressions for the version of a new write, from those for the version before it. */
 export function nextVersion(
   rule: TwoWayRule,
   isPrimary: boolean,
   [major, minor]: readonly [string, string],
 ): readonly [string, string] {
-  const after = (last: string) => `greatest(${NOW}, ${last} + 1)`;
-  if (rule === 'newerWins') return [after(major), isPrimary ? '0' : '-1'];
-  return isPrimary ? [after(major), '0'] : [major, after(minor)];
+  if (rule === 'newerWins') return [timeAfter(major), isPrimary ? '0' : '-1'];
+  return isPrimary ? [timeAfter(major), '0'] : [major, timeAfter(minor)];
 }

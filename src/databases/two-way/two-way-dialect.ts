@@ -26,6 +26,7 @@ export function twoWayDialect(
   );
   return {
     ...dialect,
+    keepsOwnColumns: true,
     transact: async (access, signal, work) => {
       for (let tries = 1; ; tries++) {
         try {

@@ -8,7 +8,7 @@ import { CoxswainError } from '../../errors.ts';
 import type { PostgresColumn } from '../postgres/target/postgres-schema.ts';
 import { usualText } from '../postgres/usual-text.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
-import { list, quoteName, SCHEMA } from '../shared/sql-text.ts';
+import { list, quoteName, quoteText, SCHEMA } from '../shared/sql-text.ts';
 import type {
   ArbitratedBatch,
   ConflictArbiter,
@@ -21,14 +21,24 @@ import { writeKeepingReferences } from './keep-references.ts';
 import type { Parents } from './references.ts';
 import {
   compareVersions,
+  hasReuse,
   type JudgingRules,
   judge,
   mergeStates,
   newOrigin,
   type RowState,
   takenFromLoser,
+  timeAfter,
 } from './row-version.ts';
-import { hashKey, keyClauses, readRowStates, VERSIONS, widthOf } from './version-table.ts';
+import {
+  hashKey,
+  keyClauses,
+  readRowStates,
+  reuseColumn,
+  VERSIONS,
+  type VersionedTable,
+  widthOf,
+} from './version-table.ts';
 import { IS_APPLYING } from './version-triggers.ts';
 import type { VersionedChange } from './versioned-source.ts';
 
@@ -92,10 +102,17 @@ export class VersionArbiter implements ConflictArbiter<PostgresColumn> {
     return refusals.concat(this.#collisions);
   }
 
-  #stateOf(row: Row): RowState {
+  /** The incoming state, with the target's names. It decides no column that the source lacks. */
+  #stateOf(row: Row, { columns, stored }: VersionedStep['table']): RowState {
     const state = this.#incoming.get(row);
-    if (state !== undefined) return state;
-    throw new CoxswainError('ERR_INVARIANT', 'a row of a two-way table has come without a version');
+    if (state === undefined) {
+      throw new CoxswainError('ERR_INVARIANT', 'a two-way row has come without a version');
+    }
+    const { undecided: sent } = state;
+    if (sent.length === 0 && columns.length === stored.columns.length) return state;
+    const decided = columns.flatMap(({ name, source }) => (sent.includes(source) ? [] : name));
+    const rest = stored.columns.filter((it) => !it.isGenerated && !decided.includes(it.name));
+    return { ...state, undecided: rest.map(({ name }) => name) };
   }
 
   async #findCandidates(step: VersionedStep): Promise<VersionedStep> {
@@ -104,38 +121,48 @@ export class VersionArbiter implements ConflictArbiter<PostgresColumn> {
     const states = await readRowStates(this.#connection, table, step.rows);
     const names = table.columns.map(({ name }) => name);
     const [rows, losers, shared, strangers]: [Row[], Row[], Row[], Row[]] = [[], [], [], []];
+    const [compared, replaced]: [Row[], Row[]] = [[], []];
+    const isCompared = ({ undecided }: RowState) =>
+      undecided.length > 0 && undecided.every((name) => names.includes(name));
     for (const [at, row] of step.rows.entries()) {
-      const incoming = this.#stateOf(row);
+      const incoming = this.#stateOf(row, table);
       const local = states[at];
       if (local === undefined) continue;
       const isDifferent = this.#different.has(row);
       if (!isDifferent && compareVersions(incoming, local) <= 0) {
         const isKnown = local.isRecorded && [0n, incoming.origin].includes(local.origin);
         if (type === 'put' && !isKnown) shared.push(row);
+        if (type === 'put' && isCompared(local)) compared.push(row);
         continue;
       }
       const verdict = judge(incoming, local, isDifferent, this.#rules);
       if (verdict === 'collision') {
         this.#collisions.push({ table, type, row, fault: COLLISION });
         if (type === 'put' && local.isPresent && !local.isRecorded) strangers.push(row);
+        if (hasReuse(incoming, local) && !hasReuse(local, incoming)) replaced.push(row);
       } else if (verdict === 'take' || takenFromLoser(local, incoming, names).length > 0) {
         rows.push(row);
       } else losers.push(row);
     }
-    await this.#setOrigins({ ...step, rows: shared }, '0', '0');
-    const own = newOrigin(!this.#rules.isFromPrimary);
-    await this.#setOrigins({ ...step, rows: strangers }, own, `coalesce(v.origin, ${own})`);
+    const isPrimary = !this.#rules.isFromPrimary;
+    const [own, reuse] = [newOrigin(isPrimary), reuseColumn(isPrimary)];
+    const width = widthOf(quoteText(table.sql));
+    await this.#amend(table, shared, '0', 'origin = 0');
+    await this.#amend(table, compared, '0', `width = ${width}, undecided = null`);
+    await this.#amend(table, strangers, own, `origin = coalesce(v.origin, ${own})`);
+    // Otherwise the next write or delete of the other row would remove this one.
+    await this.#amend(table, replaced, own, `${reuse} = ${timeAfter(`v.${reuse}`)}`);
     await this.#sendBack({ ...step, rows: losers });
     return { ...step, rows };
   }
 
-  /** `first` is for a key without a version, and `later` for one that has the version `v`. */
-  async #setOrigins({ rows, table }: VersionedStep, first: string, later: string): Promise<void> {
+  /** A key without a version gets `origin`. For one with the version `v`, `set` is run. */
+  async #amend(table: VersionedTable, rows: Row[], origin: string, set: string): Promise<void> {
     if (rows.length === 0) return;
     const { from, key, tab, values } = keyClauses(table, rows);
     const text = `insert into ${VERSIONS} as v (tab, key_hash, origin)
-      select ${tab}, ${hashKey(key)}, ${first} from ${from}
-      on conflict (tab, key_hash) do update set origin = ${later}`;
+      select ${tab}, ${hashKey(key)}, ${origin} from ${from}
+      on conflict (tab, key_hash) do update set ${set}`;
     await this.#connection.query(text, values);
   }
 
@@ -169,12 +196,10 @@ export class VersionArbiter implements ConflictArbiter<PostgresColumn> {
     const { table, type } = step;
     const states = await this.#lock(step);
     const names = table.columns.map(({ name }) => name);
-    const lacking = table.stored.columns.flatMap(({ name }) => (names.includes(name) ? [] : name));
     const rows: Row[] = [];
     const mixed = new Map<Row, readonly string[]>();
     for (const [at, row] of step.rows.entries()) {
-      const sent = this.#stateOf(row);
-      const incoming = { ...sent, undecided: [...sent.undecided, ...lacking] };
+      const incoming = this.#stateOf(row, table);
       const local = states[at];
       if (local === undefined) continue;
       const isDifferent = this.#different.has(row) || local.isPresent !== incoming.isPresent;
@@ -205,11 +230,11 @@ export class VersionArbiter implements ConflictArbiter<PostgresColumn> {
       lateral (select ${texts} from ${sql} t where ${isRow} offset 0) own order by x.n`;
     const stored = (await this.#connection.query(text, values)).rows;
     return rows.map((row, n) => {
-      const own = columns.flatMap(({ from, name }, at) =>
-        !from.isKey && kept.get(row)?.includes(name) ? [[name, stored[n]?.[at] ?? null]] : [],
+      const own = columns.flatMap(({ from, name, source }, at) =>
+        !from.isKey && kept.get(row)?.includes(name) ? [[source, stored[n]?.[at] ?? null]] : [],
       );
       const mixed: Row = { ...row, ...Object.fromEntries(own) };
-      this.#outcomes.set(mixed, this.#outcomes.get(row) ?? this.#stateOf(row));
+      this.#outcomes.set(mixed, this.#outcomes.get(row) ?? this.#stateOf(row, step.table));
       this.#parents.set(mixed, this.#parents.get(row));
       return mixed;
     });
@@ -217,17 +242,20 @@ export class VersionArbiter implements ConflictArbiter<PostgresColumn> {
 
   async #record({ rows, table }: VersionedStep): Promise<void> {
     if (rows.length === 0) return;
-    const states = rows.map((row) => this.#outcomes.get(row) ?? this.#stateOf(row));
+    const states = rows.map((row) => this.#outcomes.get(row) ?? this.#stateOf(row, table));
     const fields = [
       states.map(({ major }) => String(major)),
       states.map(({ minor }) => String(minor)),
       states.map(({ origin }) => String(origin ?? 0n)),
+      states.map(({ reuses }) => String(reuses[0])),
+      states.map(({ reuses }) => String(reuses[1])),
       states.map(({ undecided }) => (undecided.length === 0 ? null : JSON.stringify(undecided))),
     ];
     const { from, key, tab, values } = keyClauses(table, rows, fields);
-    const types = ['bigint', 'bigint', 'bigint', 'jsonb'];
+    const types = ['bigint', 'bigint', 'bigint', 'bigint', 'bigint', 'jsonb'];
     const casts = list(types, (type, at) => `x.c${table.key.length + at}::${type}`);
-    const names = ['major', 'minor', 'origin', 'undecided', 'width'];
+    const reuses = [reuseColumn(true), reuseColumn(false)];
+    const names = ['major', 'minor', 'origin', ...reuses, 'undecided', 'width'];
     const text = `insert into ${VERSIONS} (tab, key_hash, ${names.join()})
       select ${tab}, ${hashKey(key)}, ${casts}, ${widthOf(tab)} from ${from}
       on conflict (tab, key_hash) do update set ${list(names, (it) => `${it} = excluded.${it}`)}`;

@@ -20,14 +20,18 @@ export const FOLLOWED_TABLES: string = `select unnest(tables) from ${SCHEMA}.rea
   where starts_with(stream, ${quoteText(TWO_WAY_PREFIX)})`;
 
 /**
- * `width` is the number of the table's last column at the time of the write, and `undecided` lists
- * further columns that the write lacked. 0.8.0 has made the rows of its tables equal without
- * recording that, so each of those tables gets an entry without a hash: the origin of all its keys.
+ * The columns after the number `width` are undecided, and so are those that `undecided` lists.
+ *
+ * Each table has an entry without a hash. It has the `width` of the keys that lack one, and the
+ * `pairs` of column-pairs.ts. 0.8.0 has made the rows of its tables equal without recording that,
+ * so for those tables the entry also has the origin of all keys.
  */
 const ADD_ORIGINS = `do $$ begin
   if not exists (select from pg_attribute
       where attrelid = '${VERSIONS}'::regclass and attname = 'origin') then
-    alter table ${VERSIONS} add origin bigint default 0, add width smallint, add undecided jsonb;
+    alter table ${VERSIONS} add origin bigint default 0, add width smallint, add undecided jsonb,
+      add reused_in_primary bigint not null default 0,
+      add reused_in_secondary bigint not null default 0, add pairs jsonb;
     insert into ${VERSIONS} (tab, key_hash) select distinct tab, ''::bytea
       from (${FOLLOWED_TABLES}) followed (tab);
   end if; end $$`;
@@ -39,6 +43,25 @@ export function widthOf(tab: string): string {
   return `(select relnatts from pg_class where oid = to_regclass(${tab}))`;
 }
 
+/** The column with the last reuse of a key in that database. */
+export function reuseColumn(isPrimary: boolean): string {
+  return isPrimary ? 'reused_in_primary' : 'reused_in_secondary';
+}
+
+/** An expression for a column of the table's own entry. */
+export function ofTable(tab: string, column: string): string {
+  return `(select ${column} from ${VERSIONS} where tab = ${tab} and key_hash = '')`;
+}
+
+/** An expression that aggregates the undecided columns of a row, from its `version`. */
+export function overUndecided(aggregate: string, tab: string, version: string): string {
+  const width = `coalesce(${version}.width, ${ofTable(tab, 'width')})`;
+  return `case when ${width} < ${widthOf(tab)} or ${version}.undecided is not null then (
+    select ${aggregate} from pg_attribute
+    where attrelid = to_regclass(${tab}) and not attisdropped and attgenerated = ''
+      and (attnum > ${width} or ${version}.undecided ? attname::text)) end`;
+}
+
 /** `key` is an expression for an array of texts, as the change records have it. */
 export function hashKey(key: string): string {
   return `sha256(convert_to(${key}::text, getdatabaseencoding()))`;
@@ -47,7 +70,8 @@ export function hashKey(key: string): string {
 export interface VersionedTable {
   /** Quoted, with its schema. */
   readonly sql: string;
-  readonly key: readonly { readonly name: string; readonly type: string }[];
+  /** `source` is the name of the column in incoming rows. */
+  readonly key: readonly { readonly name: string; readonly type: string; source?: string }[];
 }
 
 /** Parts of statements about some keys of a table, which are passed as the rows `x`. */
@@ -73,7 +97,8 @@ export function keyClauses(
   rows: readonly Row[],
   extra: KeyClauses['values'] = [],
 ): KeyClauses {
-  const values = [...table.key.map(({ name }) => rows.map((row) => row[name] ?? null)), ...extra];
+  const keys = table.key.map(({ name, source = name }) => rows.map((row) => row[source] ?? null));
+  const values = [...keys, ...extra];
   const casts = table.key.map(({ type }, at) => `x.c${at}::${type}`);
   const tab = quoteText(table.sql);
   const key = `array[${list(casts, (cast) => `${cast}::text`)}]`;
@@ -85,7 +110,7 @@ export function keyClauses(
     key,
     isRow,
     row: `select from ${table.sql} t where ${isRow} offset 0`,
-    version: `select major, minor, origin, width, undecided from ${VERSIONS}
+    version: `select * from ${VERSIONS}
       where tab = ${tab} and key_hash = ${hashKey(key)} offset 0`,
   };
 }
@@ -98,21 +123,20 @@ export async function readRowStates(
 ): Promise<readonly RowState[]> {
   if (rows.length === 0) return [];
   const { from, row, tab, values, version } = keyClauses(table, rows);
-  const text = `select v.major, v.minor, exists (${row}), v.origin,
-      (select origin from ${VERSIONS} where tab = ${tab} and key_hash = ''), v.undecided,
-      case when v.width < ${widthOf(tab)} then (select json_agg(attname) from pg_attribute
-        where attrelid = to_regclass(${tab}) and attnum > v.width and not attisdropped) end
+  const text = `select v.major, v.minor, exists (${row}), v.origin, ${ofTable(tab, 'origin')},
+      v.reused_in_primary, v.reused_in_secondary, ${overUndecided('json_agg(attname)', tab, 'v')}
     from ${from} left join lateral (${version}) v on true order by x.n`;
   const { rows: found } = await connection.query(text, values);
-  return found.map(([major, minor, isPresent, own, ofTable, ...undecided]) => {
-    const origin = own ?? ofTable ?? undefined;
+  return found.map(([major, minor, isPresent, own, shared, primary, secondary, undecided]) => {
+    const origin = own ?? shared ?? undefined;
     return {
       major: BigInt(major ?? 0),
       minor: BigInt(minor ?? 0),
       isPresent: isPresent === 't',
       origin: origin === undefined ? undefined : BigInt(origin),
       isRecorded: own !== null,
-      undecided: undecided.flatMap((names): readonly string[] => JSON.parse(names ?? '[]')),
+      reuses: [BigInt(primary ?? 0), BigInt(secondary ?? 0)],
+      undecided: JSON.parse(undecided ?? '[]'),
     };
   });
 }

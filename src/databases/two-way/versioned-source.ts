@@ -20,10 +20,11 @@ import {
   type TriggerSourceOptions,
 } from '../postgres/source/trigger-source.ts';
 import type { SqlConnection, SqlDatabase } from '../shared/sql-database.ts';
-import { BEGIN_READING } from '../shared/sql-text.ts';
+import { BEGIN_IN_SOURCE, BEGIN_READING } from '../shared/sql-text.ts';
 import { describeEach } from '../shared/suspended-tables.ts';
 import type { TableMapping } from '../shared/table-options.ts';
 import { inTransaction, withConnection } from '../shared/transaction.ts';
+import { type ColumnPairs, readColumnPairs, storeColumnPairs } from './column-pairs.ts';
 import {
   type ParentRow,
   type Parents,
@@ -60,8 +61,11 @@ export class VersionedSource extends PostgresTriggerSource {
   readonly #other: SqlDatabase;
   readonly #logger: Logger;
   readonly #mappings: readonly TableMapping[];
-  /** The columns of the tables in the other database. Empty for a new stream, which needs all. */
-  #theirs: ReadonlyMap<TableMapping, readonly string[]> = new Map();
+  /** The tables in the other database, and the columns that both have. */
+  #theirs: ReadonlyMap<TableMapping, CatalogTable> = new Map();
+  readonly #pairs = new Map<TableMapping, ColumnPairs | undefined>();
+  /** A new stream needs the same columns in both databases. */
+  #mayNarrow = false;
 
   /** `other` is the database that this one is paired with. */
   constructor(options: TriggerSourceOptions, role: TwoWayRole, other: SqlDatabase) {
@@ -79,15 +83,24 @@ export class VersionedSource extends PostgresTriggerSource {
     return this.tables;
   }
 
-  /** The described tables that are read without some of their columns. */
+  /** The option `tables`, with the other database's names for the columns. */
+  get mappings(): readonly TableMapping[] {
+    return this.#mappings.map((mapping) => {
+      const columns = this.#mayNarrow ? this.#pairs.get(mapping) : undefined;
+      return columns === undefined ? mapping : { ...mapping, columns };
+    });
+  }
+
+  /** The described tables that wait for a migration of the other database. */
   get narrowed(): readonly SuspendedTable[] {
-    return this.tables.flatMap(({ catalog, columns, shape: { name: table } }) => {
-      const names = catalog.columns.flatMap((each) => (columns.includes(each) ? [] : each.name));
-      if (names.length === 0) return [];
+    return this.tables.flatMap(({ catalog, mapping, shape: { name: table } }) => {
+      const pairs = this.#pairs.get(mapping);
+      const names = catalog.columns.flatMap(({ name }) => (pairs?.get(name) === name ? [] : name));
+      if (pairs === undefined || names.length === 0) return [];
       const lacking = `${names.length === 1 ? 'column' : 'columns'} ${names.join(', ')}`;
       const fact = `${this.#other.label}: table ${table} lacks the ${lacking}`;
       const remedy = 'run the migration in both databases';
-      return [{ table, reason: `${fact}, so only its other columns are replicated; ${remedy}` }];
+      return [{ table, reason: `${fact}; ${remedy}. The columns that both have are replicated` }];
     });
   }
 
@@ -95,38 +108,35 @@ export class VersionedSource extends PostgresTriggerSource {
     signal: AbortSignal,
     options?: DescribeOptions,
   ): Promise<SourceDescription> {
-    this.#theirs = options?.isPartial ? await this.#readTheirColumns(signal) : new Map();
+    this.#mayNarrow = options?.isPartial === true;
+    this.#theirs = await this.#readTheirTables(signal);
     return super.describe(signal, options);
   }
 
-  #readTheirColumns(signal: AbortSignal): Promise<ReadonlyMap<TableMapping, readonly string[]>> {
+  #readTheirTables(signal: AbortSignal): Promise<ReadonlyMap<TableMapping, CatalogTable>> {
     return inTransaction(this.#other, BEGIN_READING, signal, async (connection) => {
       const { tables } = await describeEach(
         this.#mappings,
         { isPartial: true },
         async (mapping) => {
           const found = await readTable(connection, this.#other.label, mapping.name);
-          return found ? [[mapping, found.columns.map(({ name }) => name)] as const] : [];
+          return found ? [[mapping, found] as const] : [];
         },
       );
       return new Map(tables.flat());
     });
   }
 
-  /**
-   * Leaves out the columns that the other database lacks. If the changes of the table waited for
-   * its migration instead, a backfill there would win against all of them with its stale rows.
-   * Tables that each have a column of their own do wait: it may be one column that was renamed.
-   */
+  /** Leaves out the columns that the other database lacks. */
   protected override async readTable(
     connection: SqlConnection,
     mapping: TableMapping,
   ): Promise<PostgresSourceTable> {
     const whole = await super.readTable(connection, mapping);
-    const own = whole.columns.map(({ name }) => name);
-    const theirs = this.#theirs.get(mapping) ?? own;
-    if (theirs.length >= own.length || !theirs.every((name) => own.includes(name))) return whole;
-    const columns = new Map(theirs.map((name) => [name, name]));
+    const other = this.#theirs.get(mapping);
+    const columns = other && (await readColumnPairs(connection, whole.catalog, other));
+    this.#pairs.set(mapping, columns);
+    if (!this.#mayNarrow || !columns || columns.size === whole.columns.length) return whole;
     return { ...(await super.readTable(connection, { ...mapping, columns })), mapping };
   }
 
@@ -167,6 +177,12 @@ export class VersionedSource extends PostgresTriggerSource {
     });
     if (cursor !== undefined) await this.#restoreSequences(signal);
     await this.#installVersions(signal);
+    await inTransaction(this.database, BEGIN_IN_SOURCE, signal, async (connection) => {
+      for (const { catalog, mapping } of this.tables) {
+        const [other, pairs] = [this.#theirs.get(mapping), this.#pairs.get(mapping)];
+        if (other && pairs) await storeColumnPairs(connection, catalog, other, pairs);
+      }
+    });
     return opened;
   }
 

@@ -60,7 +60,18 @@ function drawSteps(dice: Dice, tables: readonly Table[]): readonly Step[] {
     const steps = Array.from({ length: 2 + dice.below(8) }, () =>
       step(!isApart && dice.chance(0.25) ? dice.weighted(FAULTS) : dice.weighted(WRITES)),
     );
-    return [...(isApart ? [step('stop')] : []), ...steps, step('check')];
+    // Both sides insert into an emptied table, and so use some of its former keys again.
+    if (isApart && dice.chance(0.25)) {
+      const { id } = dice.pick(tables);
+      const insert = (side: number) => {
+        const drawn = step('insert', id);
+        return { ...drawn, count: 30, salt: drawn.salt - (drawn.salt % 2) + side };
+      };
+      const emptying = [insert(0), step('check'), step('truncate', id), step('check')];
+      return [...emptying, step('stop'), insert(0), insert(1), ...steps, step('check')];
+    }
+    const migrations = dice.chance(0.3) ? [step('add column')] : [];
+    return [...(isApart ? [step('stop')] : []), ...steps, step('check'), ...migrations];
   };
   return [
     ...[...tables, ...tables].map(({ id }) => step('insert', id)),

@@ -5,12 +5,14 @@
 // stopped. It then applies the rule for conflicts to its own list of the writes.
 //
 // Whatever is rejected, no foreign key is broken, and rows that have only their key in common stay.
+// That also holds for a key that is used again: no write to the former row destroys the new one.
 import type { TwoWayRejectedRow, TwoWaySync } from 'coxswain/databases';
 import { Application } from './application.ts';
 import { SchemaWriter, type Side } from './create-schema.ts';
 import { fieldOf, type Library, messageOf } from './database.ts';
 import { columnsOf, type Step, type Table, type WriteAction } from './plan.ts';
 import { quote, quoteAll } from './sql.ts';
+import { migrateTwoWay } from './two-way-migration.ts';
 import { Broken, shorten, World } from './world.ts';
 
 /** The source of the plan is the primary. */
@@ -24,6 +26,12 @@ interface RowWrite {
   readonly side: Side;
   /** Undefined for a delete. */
   readonly values: string | undefined;
+}
+
+/** A side's last write to a key since the last check. */
+interface LastWrite extends RowWrite {
+  /** Whether the side has given the key to a new row since then. Undefined if nobody can tell. */
+  readonly isNew: boolean | undefined;
 }
 
 export class TwoWayRun {
@@ -43,6 +51,7 @@ export class TwoWayRun {
   /** By side, the last values of each key that no check has seen yet. */
   readonly #fresh = { source: new Map<string, RowWrite>(), target: new Map<string, RowWrite>() };
   readonly #seen = new Set<string>();
+  readonly #last = { source: new Map<string, LastWrite>(), target: new Map<string, LastWrite>() };
 
   constructor(world: World, library: Library) {
     this.#world = world;
@@ -84,6 +93,8 @@ export class TwoWayRun {
       case 'cut target':
         world.trace(`${action} after ${step.count} answers`);
         return world[action === 'cut source' ? 'source' : 'target'].line.cutAfter(step.count);
+      case 'add column':
+        return this.#migrate(step);
       case 'uninstall':
         return this.#uninstall();
       default:
@@ -162,12 +173,69 @@ export class TwoWayRun {
       if (before.get(key)?.writer === after.get(key)?.writer) continue;
       if (!this.#seen.has(key))
         this.#fresh[side].set(key, { side, values: after.get(key)?.values });
+      const earlier = this.#last[side].get(key) ?? { isNew: false };
+      const isNew = after.has(key) && (!before.has(key) || this.#replaces(step, key));
+      const last: RowWrite = { side, values: after.get(key)?.values };
+      this.#last[side].set(key, {
+        ...last,
+        isNew: isNew === false ? earlier.isNew : earlier.isNew || isNew,
+      });
       const rival = this.#winners.get(key)?.side;
       if (rival !== undefined && rival !== side) this.#world.count('two-way conflicts');
       const isBeaten = this.#world.plan.twoWay === 'primaryWins' && rival === 'source';
       if (isBeaten && side === 'target') continue;
       this.#winners.set(key, { side, values: after.get(key)?.values });
     }
+  }
+
+  /** Whether a step that has changed the row with this key has put another row in its place. */
+  #replaces({ action, table: id }: Step, key: string): boolean | undefined {
+    const table = this.#world.table(id);
+    if (table === undefined) return false;
+    if (action === 'change parent') {
+      const movesKeys = table.references.some((it) =>
+        it.columns.some((c) => table.key.includes(c)),
+      );
+      return movesKeys ? undefined : false;
+    }
+    if (action !== 'replace' || !key.startsWith(`${table.name} (`)) return false;
+    return table.references.some(({ parent }) => parent === id) ? undefined : true;
+  }
+
+  /**
+   * Corrects the winners of the keys that were used again. Returns those without a winner: either
+   * each side must keep its row, or the judge cannot tell.
+   */
+  #judgeReuses(primary: Contents, secondary: Contents): readonly string[] {
+    const undecided: string[] = [];
+    for (const [key, one] of this.#last.source) {
+      const other = this.#last.target.get(key);
+      if (other === undefined) continue;
+      const [winner, loser] =
+        this.#winners.get(key)?.side === 'source' ? [one, other] : [other, one];
+      if (loser.isNew === false || loser.values === undefined) continue;
+      if (loser.isNew === true && winner.values === undefined) {
+        this.#winners.set(key, loser);
+        continue;
+      }
+      undecided.push(key);
+      if (loser.isNew === undefined) continue;
+      if (primary.get(key)?.values !== one.values || secondary.get(key)?.values !== other.values) {
+        throw new Broken('rows differ', `a row that has used the key ${key} again is lost`);
+      }
+      this.#world.count('two-way keys that were used again', Number(this.#seen.has(key)));
+    }
+    return undecided;
+  }
+
+  async #migrate(step: Step): Promise<void> {
+    if (this.#agreed === undefined || !this.#hasSettled || this.#writers.size > 0) return;
+    const settle = () => {
+      // A backfill runs the application's triggers, so only equality is known.
+      this.#agreed = undefined;
+      return this.#check();
+    };
+    await migrateTwoWay(this.#world, step, { stop: () => this.stop(), settle });
   }
 
   async #check(): Promise<void> {
@@ -200,6 +268,7 @@ export class TwoWayRun {
       }
       world.count('two-way collisions', Number(wanted[0] !== wanted[1]));
     }
+    if (isKnown && mayCollide) contested.push(...this.#judgeReuses(primary, secondary));
     const isExcused = (key: string) => excused.some(({ name }) => key.startsWith(`${name} (`));
     const agreed = isKnown && isSettled ? this.#agreed : undefined;
     const all = [primary, secondary, agreed ?? new Map(), this.#winners];
@@ -216,6 +285,7 @@ export class TwoWayRun {
     world.count(agreed ? 'two-way checks with known winners' : 'two-way checks of equality');
     this.#agreed = rejected.length === 0 ? primary : undefined;
     this.#winners.clear();
+    for (const side of SIDES) this.#last[side].clear();
     for (const fresh of [own, others]) {
       for (const key of fresh.keys()) this.#seen.add(key);
       fresh.clear();

@@ -10,6 +10,7 @@ import { list, quoteName, SCHEMA, unnest } from '../../shared/sql-text.ts';
 import { splitBySize } from '../../shared/steps.ts';
 import { divide } from '../../sink/attempts.ts';
 import type { KeyPage, RefusedRow, RowWriter, TableLink, TableStep } from '../../sink/dialect.ts';
+import { findUnfilled } from '../../sink/match-table.ts';
 import { Savepoints } from '../../sink/savepoint.ts';
 import type { TargetTable } from '../../sink/schema.ts';
 import { baseTypeOf, keyedByConstants } from '../../sink/schema.ts';
@@ -348,12 +349,19 @@ function statementOf({ table, type }: Omit<PostgresStep, 'rows'>, from: string):
       from ${from} where ${isSameKey(table)}`;
   }
   const written = columns.flatMap((column, at) => (column.isGenerated ? [] : [{ column, at }]));
-  const insert = `insert into ${sql} as t (${list(written, ({ column }) => quoteName(column.name))})
-    overriding system value select ${list(written, ({ at, column }) => cast(column, at))}
+  // `not null` is checked before the conflict, so a row that exists provides its own values.
+  const own = findUnfilled(table.stored, columns).map(({ name }) => quoteName(name));
+  const names = [...written.map(({ column }) => quoteName(column.name)), ...own];
+  const values = [
+    ...written.map(({ at, column }) => cast(column, at)),
+    ...own.map((name) => `(select t.${name} from ${sql} t where ${isSameKey(table)})`),
+  ];
+  const insert = `insert into ${sql} as t (${names.join(', ')})
+    overriding system value select ${values.join(', ')}
     from ${from} order by x.n on conflict (${list(key, ({ name }) => quoteName(name))})`;
   // A key may be equal, and be written in another way: 1.0 and 1.00, or a and A as `citext`.
-  const isFixed = ({ from: { isKey }, native, type: own }: PostgresTargetColumn) =>
-    isKey && ONE_TEXT.test(own) && native.looseCollation === undefined;
+  const isFixed = ({ from: { isKey }, native, type: its }: PostgresTargetColumn) =>
+    isKey && ONE_TEXT.test(its) && native.looseCollation === undefined;
   const rest = columns.filter(
     (each) => !(isFixed(each) || each.isAlwaysIdentity || each.isGenerated),
   );
