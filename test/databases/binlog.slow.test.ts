@@ -109,18 +109,51 @@ describe.skipIf(mariadb === undefined)('the binary log', () => {
     });
   });
 
-  test('repeats a cascade that the target has refused while the cursor stood still', async () => {
-    await db.run(FAMILY);
-    // The server goes on reporting the same place as visible, as it does under constant commits.
+  /** While `isHeld`, the server reports the same place as visible, as under constant commits. */
+  function standStill(isHeld: () => boolean): SqlDatabase {
     let visible: SqlResult | undefined;
-    let [isHeld, isDown] = [false, false];
-    const from = intercept(async (text, query) => {
-      if (isHeld && text.includes('Ongoing_anonymous'))
+    return intercept(async (text, query) => {
+      if (isHeld() && text.includes('Ongoing_anonymous'))
         return { ...(await query()), rows: [['1']] };
       if (!text.includes('binlog\\_snapshot')) return query();
-      if (!isHeld || visible === undefined) visible = await query();
+      if (!isHeld() || visible === undefined) visible = await query();
       return visible;
     });
+  }
+
+  test('leaves no child that another process wrote while the cursor stood still', async () => {
+    await db.run(`${TAGS}; ${ITEMS}`);
+    let [isHeld, isDown] = [false, false];
+    const memory = createMemoryTarget();
+    const from = standStill(() => isHeld);
+    const tables = ['post_tag', 'items'];
+    const checkPosition = async () => {
+      if (!isDown) return;
+      isDown = false;
+      const other = await db.start(tables, { from, target: memory });
+      isHeld = true;
+      await db.run("update tag set name = 'b' where name = 'a'");
+      await other.sync.caughtUp();
+      await other.sync.close();
+      expect(memory.rows('post_tag')).toEqual(['b,1', 'z,1']);
+      await db.run("update tag set name = 'c' where name = 'b'");
+      isHeld = false;
+      throw DOWN;
+    };
+    const target = { ...memory, sink: { ...memory.sink, checkPosition } };
+    const { rows, sync } = await db.start(tables, { from, target });
+    // Both processes find the cursor at the end of the log.
+    await db.run('update items set n = 1');
+    await sync.caughtUp();
+    isDown = true;
+    await sync.caughtUp();
+    expect([isDown, rows('post_tag')]).toEqual([false, ['c,1', 'z,1']]);
+  });
+
+  test('repeats a cascade that the target has refused while the cursor stood still', async () => {
+    await db.run(FAMILY);
+    let [isHeld, isDown] = [false, false];
+    const from = standStill(() => isHeld);
     const memory = createMemoryTarget();
     const apply: typeof memory.sink.apply = (batch, signal) => {
       if (!isDown) return memory.sink.apply(batch, signal);

@@ -1,5 +1,6 @@
 // Change data capture from the binary log of MariaDB and MySQL. The log gives the keys of changed
 // rows, and this source reads the current rows with these keys. It writes nothing to the database.
+import { randomBytes } from 'node:crypto';
 import type {
   Change,
   ChangedRows,
@@ -47,6 +48,7 @@ export class BinlogSource extends MysqlTableReader implements ChangeSource {
   readonly #options: MysqlSourceOptions;
   readonly #former: FormerTriggers;
   readonly #snapshot: IdleSnapshot;
+  readonly #id = randomBytes(8).toString('hex');
   readonly #recent = new RecentKeys(this.unreadable);
   /** An error if the log cannot be read. */
   #described: DescribedLog | CoxswainError | undefined;
@@ -134,7 +136,7 @@ export class BinlogSource extends MysqlTableReader implements ChangeSource {
     const described = this.#description();
     this.#tail?.close();
     // The snapshot is kept if it can be, or else a copy for a cascade would cause the next one.
-    if (!this.#continues(known?.binlog)) this.#snapshot.replace();
+    if (!this.#continues(known)) this.#snapshot.replace();
     const { cursor, incomplete, tail } = await withConnection(database, signal, (connection) =>
       openLog(connection, this.#options, described, known, signal),
     );
@@ -149,18 +151,18 @@ export class BinlogSource extends MysqlTableReader implements ChangeSource {
     return incomplete;
   }
 
-  #continues(stored: LogProgress | undefined): boolean {
+  #continues(known: BinlogCursor | undefined): boolean {
     const delivered = this.#delivered;
-    if (this.#isInDoubt || stored === undefined) return false;
-    if (delivered?.server !== stored.server) return false;
-    // If another process has read further, the target may have children that the snapshot lacks.
-    const read = positionOf(openCursor(this.#cursor).binlog);
-    return positionOf(delivered) <= positionOf(stored) && positionOf(stored) <= read;
+    // After another process has had a turn, the target may have children that the snapshot lacks.
+    if (this.#isInDoubt || known?.writer !== this.#id) return false;
+    const stored = known.binlog;
+    return delivered?.server === stored.server && positionOf(delivered) <= positionOf(stored);
   }
 
   #write(cursor: BinlogCursor = openCursor(this.#cursor)): string {
     const { formerReader } = openCursor(this.#cursor);
-    return JSON.stringify({ ...cursor, formerReader, unreadable: this.unreadable.stored });
+    const unreadable = this.unreadable.stored;
+    return JSON.stringify({ ...cursor, formerReader, unreadable, writer: this.#id });
   }
 
   async read(signal: AbortSignal): Promise<ChangedRows> {

@@ -34,6 +34,8 @@ export interface BinlogCursor extends MysqlLayouts {
   readonly dropped?: readonly string[] | undefined;
   /** The reader whose triggers this stream had, until they are removed. */
   readonly formerReader?: string | undefined;
+  /** Identifies the process that has stored this cursor, which need not have moved. */
+  readonly writer?: string | undefined;
   readonly unreadable?: readonly RejectedRow[] | undefined;
 }
 
