@@ -1,7 +1,16 @@
 // Lets streams write to the tables of a target again, after a cutover has ended that.
+import type { ChangeSink } from '../contracts/index.ts';
 import { systemClock } from '../host/index.ts';
-import { checkArgument, checkOptions, guard, SIGNAL, TEXT } from '../lib/check-arguments.ts';
+import {
+  checkArgument,
+  checkOptions,
+  guard,
+  SIGNAL,
+  TEXT,
+  withMethods,
+} from '../lib/check-arguments.ts';
 import { withDialect } from './create-sink.ts';
+import { findCutOver } from './pipeline/sink-record.ts';
 import type { SqlDatabase } from './shared/sql-database.ts';
 import { clearCutOvers } from './sink/ownership.ts';
 import { DATABASE } from './source-readers.ts';
@@ -9,8 +18,10 @@ import type { SqliteDatabase } from './sqlite/from-sqlite.ts';
 
 /** Options for `clearCutOver`. */
 export interface ClearCutOverOptions {
-  /** The tables, by their names in the target. Default: all. */
+  /** For a database: the tables, by their names in the target. Default: all. */
   readonly tables?: readonly string[];
+  /** Required for a `KvSink` or a sink of your own: the name of the stream, which is forgotten. */
+  readonly name?: string;
   /** Ends the call. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -29,13 +40,24 @@ const TABLES = guard({
  * ```
  */
 export async function clearCutOver(
-  target: SqlDatabase | SqliteDatabase,
+  target: SqlDatabase | SqliteDatabase | ChangeSink,
   options: ClearCutOverOptions = {},
 ): Promise<readonly string[]> {
+  const { name = '', signal = new AbortController().signal, tables } = options;
+  if (isSink(target)) {
+    checkOptions('clearCutOver', options, { name: TEXT, signal: SIGNAL });
+    checkArgument('clearCutOver: name', options.name, TEXT);
+    const moved = await findCutOver(target, name, signal);
+    if (moved !== undefined) await target.forget(name, signal);
+    return moved?.record.places ?? [];
+  }
   checkArgument('clearCutOver: target', target, DATABASE);
   checkOptions('clearCutOver', options, { tables: TABLES, signal: SIGNAL });
-  const { signal = new AbortController().signal, tables } = options;
   return withDialect(target, systemClock, (dialect) =>
     dialect.transact('origin', signal, (session) => clearCutOvers(session, tables)),
   );
+}
+
+function isSink(target: unknown): target is ChangeSink {
+  return withMethods('open', 'forget').accepts(target);
 }

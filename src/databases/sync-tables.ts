@@ -127,8 +127,10 @@ export async function assembleStream(
     onLost,
     findNarrowed,
     finisher: sink instanceof SqlSink ? sink : undefined,
-    needsEmptySink: options.deletes === undefined && !(sink instanceof SqlSink),
-    keeper: sink instanceof KvSink ? sink : undefined,
+    owner:
+      sink instanceof SqlSink
+        ? undefined
+        : { deletes: options.deletes, places: placesIn(sink, tables) },
     // A replaced stream that comes back needs a copy with a sweep.
     replaceStreams:
       isSwept && onLost !== 'stop' && source instanceof MysqlSource && sink instanceof SqlSink
@@ -142,6 +144,11 @@ export async function assembleStream(
     }),
   });
   return { sync, checked };
+}
+
+function placesIn(sink: ChangeSink, tables: StreamEnds['tables']): ReadonlyMap<string, string> {
+  const placeOf = (table: string) => (sink instanceof KvSink && sink.namespaceOf(table)) || table;
+  return new Map(tables.map(({ name }) => [name, placeOf(name)]));
 }
 
 /** Warns once for each column. */

@@ -1,38 +1,13 @@
 // A created table compares, refuses and numbers values as its source does, or `cutOver` says so.
-import { afterEach, describe, expect, test } from 'vitest';
-import {
-  createStreams,
-  has,
-  KINDS,
-  type Kind,
-  openPlace,
-  type Place,
-} from '../support/databases/places.ts';
+import { describe, expect, test } from 'vitest';
+import { findingsOf, has, KINDS, type Kind, usePlaces } from '../support/databases/places.ts';
 
-const streams = createStreams();
-const places: Place[] = [];
-afterEach(async () => {
-  await streams.close();
-  await Promise.all(places.splice(0).map((place) => place.close()));
-});
-
-async function open(kind: Kind, statements = 'select 1'): Promise<Place> {
-  const place = await openPlace(kind, `rules_${places.length}`);
-  places.push(place);
-  await place.run(statements);
-  return place;
-}
+const { open, streams } = usePlaces('rules');
 
 async function move(source: Kind, target: Kind, statements: string, tables: unknown = 'all') {
   const [from, to] = [await open(source, statements), await open(target)];
   return { from, to, sync: await streams.start(from, to, tables, { createTables: true }) };
 }
-
-const findingsOf = (sync): Promise<{ name: string; message: string }[]> =>
-  sync.cutOver({ dryRun: true }).then(
-    () => [],
-    (error) => error.cause?.findings ?? Promise.reject(error),
-  );
 
 /** Expects these findings, runs their statements, and cuts over. */
 async function finish({ sync, to }, names: readonly unknown[] = []): Promise<void> {
@@ -92,6 +67,39 @@ describe.each(PAIRS)('from %s to %s', (source, target) => {
     await moved.to.run(`create table p (id ${source === 'sqlite' ? 'bigint' : 'int'} primary key)`);
     await finish(moved, ['foreign-key:c.p']);
     await expect(moved.to.run('insert into c values (1, 1)')).rejects.toThrow(/foreign key/i);
+  });
+});
+
+describe.each(KINDS.filter((kind) => has('mysql', kind)))('from MariaDB to %s', (target) => {
+  test('an unsigned number and a set still refuse other values', async () => {
+    const table = `create table u (id int unsigned auto_increment primary key, n int unsigned,
+      s set('a', 'it''s', 'ab')); insert into u values (1, 0, 'a,it''s,ab'), (2, null, '')`;
+    const moved = await move('mysql', target, table);
+    const names = target === 'mysql' ? [] : ['check:u.n_unsigned', 'check:u.s_set'];
+    if (target === 'sqlite') {
+      const findings = await findingsOf(moved.sync);
+      expect(findings.map(({ name }) => name)).toEqual(names);
+      const checks = findings.map(({ message }) => message.split('with: ')[1]);
+      await moved.to.run(`drop table u; create table u (id, n, s, ${checks})`);
+    } else await finish(moved, names);
+    await moved.to.run("insert into u values (3, 0, 'a,ab'), (4, 1, ''), (5, null, null)");
+    for (const values of ["-1, 'a'", "1, 'b'", "1, 'a,c'"]) {
+      await expect(moved.to.run(`insert into u values (6, ${values})`)).rejects.toThrow();
+    }
+  });
+
+  test('a foreign key into another database is a finding', async () => {
+    const other = await open('mysql', 'create table p (id int primary key)');
+    const moved = await move(
+      'mysql',
+      target,
+      `create table p (id int primary key);
+      create table c (id int primary key, p int, foreign key (p) references ${other.name}.p (id))`,
+    );
+    const findings = await findingsOf(moved.sync);
+    await moved.from.run('drop table c');
+    const message = expect.stringMatching(new RegExp(`references .${other.name}...p. `));
+    expect(findings).toEqual([{ name: 'foreign-key:c.p', message }]);
   });
 });
 

@@ -1,34 +1,10 @@
 // After `createTables` and `cutOver`, the application finds its defaults, indexes and foreign keys.
-import { afterEach, describe, expect, test } from 'vitest';
-import {
-  createStreams,
-  has,
-  KINDS,
-  type Kind,
-  openPlace,
-  type Place,
-} from '../support/databases/places.ts';
+import { describe, expect, test } from 'vitest';
+import { findingsOf, has, KINDS, usePlaces } from '../support/databases/places.ts';
 
-const streams = createStreams();
-const places: Place[] = [];
-afterEach(async () => {
-  await streams.close();
-  await Promise.all(places.splice(0).map((place) => place.close()));
-});
-
-async function open(kind: Kind, statements = 'select 1'): Promise<Place> {
-  const place = await openPlace(kind, `created_${places.length}`, 3);
-  places.push(place);
-  await place.run(statements);
-  return place;
-}
+const { open, streams } = usePlaces('created', 3);
 
 const created = { createTables: true };
-const findingsOf = (sync): Promise<{ name: string; message: string }[]> =>
-  sync.cutOver({ dryRun: true }).then(
-    () => [],
-    (error) => error.cause?.findings ?? Promise.reject(error),
-  );
 const namesOf = async (sync) => (await findingsOf(sync)).map(({ name }) => name);
 const statementOf = ({ message }) => /: ((?:create|alter) .*)$/s.exec(message)[1];
 const INDEXES = {

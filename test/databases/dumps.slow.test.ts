@@ -3,38 +3,18 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fromPg, sourceReaders, syncTwoWay } from 'coxswain/databases';
 import pg from 'pg';
-import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { startNewPostgres } from '../../examples/15-databases/local/postgres-process.ts';
 import { findPrograms } from '../../examples/15-databases/local/postgres-programs.ts';
 import { systemClock } from '../../src/host/index.ts';
 import { hasty } from '../support/databases/hasty-clock.ts';
 import { server } from '../support/databases/pair.ts';
-import {
-  countInstalled,
-  createStreams,
-  has,
-  KINDS,
-  type Kind,
-  openPlace,
-  type Place,
-} from '../support/databases/places.ts';
+import { countInstalled, has, KINDS, type Place, usePlaces } from '../support/databases/places.ts';
 
 const programs = findPrograms();
 if (programs === undefined) console.warn('Tests of dumps are skipped: there is no pg_dump');
 
-const streams = createStreams();
-const places: Place[] = [];
-afterEach(async () => {
-  await streams.close();
-  await Promise.all(places.splice(0).map((place) => place.close()));
-});
-
-async function open(kind: Kind, statements = 'select 1'): Promise<Place> {
-  const place = await openPlace(kind, `dumps_${places.length}`);
-  places.push(place);
-  await place.run(statements);
-  return place;
-}
+const { open, streams } = usePlaces('dumps');
 
 function runPostgres(
   program: string,

@@ -3,48 +3,65 @@ import { readFileSync } from 'node:fs';
 import { fromMysql2, fromPg, fromSqlite, sourceReaders, syncTables } from 'coxswain/databases';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
-import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { readMysqlSequences } from '../../src/databases/mysql/mysql-sequences.ts';
 import { hasty } from '../support/databases/hasty-clock.ts';
 import { mariadb } from '../support/databases/mariadb.ts';
 import { server } from '../support/databases/pair.ts';
-import {
-  countInstalled,
-  createStreams,
-  has,
-  KINDS,
-  type Kind,
-  openPlace,
-  type Place,
-} from '../support/databases/places.ts';
+import { countInstalled, findingsOf, has, KINDS, usePlaces } from '../support/databases/places.ts';
 import { sqliteDrivers } from '../support/databases/sqlite.ts';
 
-const streams = createStreams();
-const places: Place[] = [];
-afterEach(async () => {
-  await streams.close();
-  await Promise.all(places.splice(0).map((place) => place.close()));
-});
-
-async function open(kind: Kind, statements = 'select 1'): Promise<Place> {
-  const place = await openPlace(kind, `moving_${places.length}`);
-  places.push(place);
-  await place.run(statements);
-  return place;
-}
+const { open, streams } = usePlaces('moving');
 
 const quiet = { quietMs: 0 };
-/** The findings for which a dry run rejects. */
-const findingsOf = (sync) =>
-  sync.cutOver({ dryRun: true }).then(
-    () => [],
-    (error) => error.cause?.findings ?? Promise.reject(error),
-  );
 const created = { createTables: true };
 const PLAIN = 'create table t (id int primary key); insert into t values (1)';
 const [STOP_POSTGRES, STOP_MYSQL, STOP_SQLITE] = [
   ...readFileSync('docs/guide/database-migration.md', 'utf8').matchAll(/```sql\n(.*?)```/gs),
 ].map(([, statements]) => statements.trim().split('\n'));
+
+test.each(
+  [
+    ['postgres', 'serial primary key'],
+    ['mysql', 'int auto_increment primary key'],
+    ['sqlite', 'integer primary key autoincrement'],
+  ].filter(([kind]) => has(kind)),
+)('a dry run moves no sequence in %s', async (kind, key) => {
+  const schema = `create table t (id ${key})${kind === 'sqlite' ? '' : '; create sequence free'}`;
+  const from = await open(kind, `${schema}; insert into t values (1), (50)`);
+  const to = await open(kind, schema);
+  const next = kind === 'mysql' ? 'nextval(free)' : "nextval('free')";
+  const sequences = {
+    postgres: "select setval('t_id_seq', 50), setval('free', 7)",
+    mysql: 'do setval(free, 7)',
+  };
+  await from.run(`${sequences[kind] ?? 'select 1'}; delete from t where id = 50`);
+  const sync = await streams.start(from, to, ['t']);
+  const report = await sync.cutOver({ dryRun: true });
+  expect(report.sequences).toEqual([{ table: 't', column: 'id', last: '50' }]);
+  await to.run(`delete from t; insert into t values (${kind === 'sqlite' ? 'null' : 'default'})`);
+  expect(await to.rows('select id from t')).toEqual([kind === 'postgres' ? '1' : '2']);
+  if (kind !== 'sqlite') expect(await to.rows(`select ${next}`)).toEqual(['1']);
+});
+
+test.skipIf(!has('mysql'))('a dry run names the grants for the sequences of MariaDB', async () => {
+  const schema = 'create table t (id int auto_increment primary key); create sequence free';
+  const from = await open('mysql', `${schema}; alter table t auto_increment = 50`);
+  const to = await open('mysql', schema);
+  await (await streams.start(from, to, ['t'])).close();
+  const role = await to.addRole();
+  const own = await to.rows("show tables like 'coxswain%'");
+  for (const table of ['t', ...own]) {
+    await to.run(`grant select, insert, update, delete on ${table} to ${role.name}`);
+  }
+  await to.run(`grant select on free to ${role.name}; grant process on *.* to ${role.name}`);
+  const sync = await streams.start(from, role, ['t']);
+  const { message } = await sync.cutOver({ dryRun: true }).catch((error) => error);
+  await to.run(/grant alter .*/.exec(message)[0]);
+  const [finding] = await findingsOf(sync);
+  await to.run(/grant insert .*/.exec(finding.message)[0]);
+  expect(await findingsOf(sync)).toEqual([]);
+});
 
 describe('a created table numbers its rows', () => {
   const cases = [
@@ -114,10 +131,12 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a cutover to %s', 
       select setval('kept', 70)`,
     );
     const to = await open(kind, kind === 'sqlite' ? undefined : 'create sequence kept');
-    const findings = await findingsOf(await streams.start(from, to, ['t'], created));
+    const sync = await streams.start(from, to, ['t'], created);
+    const findings = await findingsOf(sync);
     const names = kind === 'sqlite' ? ['sequence:kept', 'sequence:lost'] : ['sequence:lost'];
     expect(findings.map(({ name }) => name)).toEqual(names);
     if (kind === 'sqlite') return;
+    await sync.cutOver({ ...quiet, accept: names });
     expect(await to.rows(`select nextval(${kind === 'mysql' ? 'kept' : "'kept'"})`)).toEqual([
       '71',
     ]);
@@ -180,6 +199,18 @@ describe.skipIf(!has('postgres'))('a cutover from PostgreSQL', () => {
     for (const { message } of others) await to.run(message.split(': ')[1]);
     await sync.cutOver({ ...quiet, accept: [lost.name] });
     expect(await to.rows('select id from unread')).toEqual(['1']);
+  });
+
+  test('names a materialized view until it has the present rows', async () => {
+    const schema = `${PLAIN};
+      create materialized view sums as select sum(id) as t, '{}'::json from t`;
+    const from = await open('postgres', `${schema}; insert into t values (2)`);
+    const to = await open('postgres', schema);
+    const sync = await streams.start(from, to, ['t'], { deletes: 'sweep' });
+    const findings = await findingsOf(sync);
+    expect(findings).toMatchObject([{ name: 'stale-view:sums' }]);
+    await to.run(/refresh materialized view .*/.exec(findings[0].message)[0]);
+    await sync.cutOver(quiet);
   });
 
   test('exempts old rows from a foreign key that is not valid', async () => {

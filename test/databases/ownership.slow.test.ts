@@ -1,29 +1,11 @@
 // A stream never destroys rows that it has not written.
-import { clearCutOver, syncTables } from 'coxswain/databases';
-import { afterEach, describe, expect, test } from 'vitest';
-import {
-  countInstalled,
-  createStreams,
-  has,
-  KINDS,
-  type Kind,
-  openPlace,
-  type Place,
-} from '../support/databases/places.ts';
+import { clearCutOver, KvSink, syncTables, tableMap } from 'coxswain/databases';
+import { KvClient } from 'coxswain/kv';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { openKeys, readKeys } from '../support/databases/keys.ts';
+import { countInstalled, has, KINDS, type Place, usePlaces } from '../support/databases/places.ts';
 
-const streams = createStreams();
-const places: Place[] = [];
-afterEach(async () => {
-  await streams.close();
-  await Promise.all(places.splice(0).map((place) => place.close()));
-});
-
-async function open(kind: Kind, statements = 'select 1'): Promise<Place> {
-  const place = await openPlace(kind, `ownership_${places.length}`);
-  places.push(place);
-  await place.run(statements);
-  return place;
-}
+const { open, streams } = usePlaces('ownership');
 
 const table = (name: string, ...ids: number[]) =>
   [`create table ${name} (id int primary key)`]
@@ -178,17 +160,109 @@ test.skipIf(!has('mysql'))('MariaDB is noticed to have lost only its last batch'
   expect(await ids(to)).toEqual(['1', '2']);
 });
 
-test.skipIf(!has('sqlite'))('a new stream refuses a sink of your own that has rows', async () => {
-  const from = await open('sqlite', table('t', 1));
-  const applied: unknown[] = [];
-  const sink = {
-    prepare: async () => ['t'],
-    open: async () => ({ fencingToken: 1, cursor: undefined, progress: undefined, rejected: 0 }),
-    apply: async (batch: unknown) => applied.push(batch) && 0,
-    readKeys: async () => [{ id: '9' }],
+/** A sink of the host's own that stores only what the contract asks for. */
+function createSink(rows: Readonly<Record<string, Set<string>>>) {
+  const blank = { fencingToken: 1, cursor: undefined, progress: undefined, rejected: 0 };
+  let position = blank;
+  const database = {
+    prepare: async ({ tables }) => tables.map(({ name }) => name),
+    open: async () => position,
+    apply: async ({ changes, progress, to }) => {
+      for (const { key, table, type } of changes) {
+        rows[table][type === 'put' ? 'add' : 'delete'](key.id);
+      }
+      position = { ...position, cursor: to, progress };
+      return 0;
+    },
+    readKeys: async ({ after, table }) => (after ? [] : [...rows[table]].map((id) => ({ id }))),
+    findDifferent: async (changes) =>
+      changes.filter(({ key, table, type }) => rows[table].has(key.id) !== (type === 'put')),
     readRejected: async () => [],
-    forget: async () => undefined,
+    forget: async () => {
+      const { cursor } = position;
+      position = blank;
+      return cursor;
+    },
   };
-  await expect(streams.start(from, { database: sink }, ['t'])).rejects.toMatchObject(FOREIGN);
-  expect(applied).toEqual([]);
+  return {
+    database,
+    add: async (table: string, id: string) => void rows[table].add(id),
+    ids: (table: string) => [...rows[table]].sort(),
+  };
+}
+
+async function createKvSink(names: readonly string[]) {
+  const { close, machine, proposer } = await openKeys();
+  onTestFinished(close);
+  const tables = names.map((table) =>
+    tableMap({ table, namespace: table, key: ['id'], columns: { id: 'integer' } }),
+  );
+  return {
+    database: new KvSink({ proposer, tables }),
+    add: (namespace: string, id: string) => new KvClient({ proposer, namespace }).set(id, {}),
+    ids: (table: string) =>
+      readKeys(machine, tables[names.indexOf(table)]).map((line) => line.split(' ')[0]),
+  };
+}
+
+describe.skipIf(!has('postgres')).each([
+  ['a sink of your own', () => createSink({ t: new Set(), added: new Set() })],
+  ['a KvSink', () => createKvSink(['t', 'added'])],
+])('%s', (_, create) => {
+  const openBoth = async () =>
+    [await open('postgres', `${table('t', 1)}; ${table('added', 2)}`), await create()] as const;
+
+  test('is refused with rows, also in a table that is added later', async () => {
+    const [from, to] = await openBoth();
+    await to.add('added', '9');
+    const start = (more = {}) => streams.start(from, to, ['t', 'added'], { ...named, ...more });
+    await expect(start()).rejects.toMatchObject(FOREIGN);
+    await (await streams.start(from, to, ['t'], named)).close();
+    await expect(start()).rejects.toMatchObject(FOREIGN);
+    expect(to.ids('added')).toEqual(['9']);
+    await (await start({ deletes: 'sweep' })).close();
+    await start();
+    expect([to.ids('t'), to.ids('added')]).toEqual([['1'], ['2']]);
+  });
+
+  test('needs deletes at each start after one that has kept rows', async () => {
+    const [from, to] = await openBoth();
+    await to.add('t', '9');
+    const start = (deletes?: string) => streams.start(from, to, ['t'], { deletes });
+    await (await start('keep')).close();
+    await expect(start()).rejects.toMatchObject(KEPT);
+    expect(to.ids('t')).toEqual(['1', '9']);
+    await (await start('sweep')).close();
+    const sync = await start();
+    await sync.copy();
+    await sync.caughtUp();
+    expect(to.ids('t')).toEqual(['1']);
+  });
+
+  test('keeps the record of a cutover until that is cleared', async () => {
+    const [from, to] = await openBoth();
+    const start = () => streams.start(from, to, ['t'], { ...named, deletes: 'sweep' });
+    const sync = await start();
+    expect(await sync.cutOver(quiet)).toMatchObject({ rows: 1 });
+    await to.add('t', '9');
+    await expect(start()).rejects.toMatchObject(MOVED);
+    await sync.uninstall();
+    await expect(start()).rejects.toMatchObject(MOVED);
+    expect([await countInstalled(from), to.ids('t')]).toEqual([0, ['1', '9']]);
+    await expect(clearCutOver(to.database)).rejects.toThrow('name');
+    expect(await clearCutOver(to.database, named)).toEqual(['t']);
+    await (await start()).close();
+    expect([await clearCutOver(to.database, named), to.ids('t')]).toEqual([[], ['1']]);
+  });
+
+  test('continues a stream that an earlier release has begun', async () => {
+    const [from, to] = await openBoth();
+    await (await streams.start(from, to, ['t'], named)).close();
+    const { signal } = new AbortController();
+    const { cursor } = await to.database.open(named.name, undefined, signal);
+    await to.database.apply({ from: cursor, to: cursor, progress: '[]', changes: [] }, signal);
+    await from.run('insert into t values (3)');
+    await streams.start(from, to, ['t'], named);
+    expect(to.ids('t')).toEqual(['1', '3']);
+  });
 });

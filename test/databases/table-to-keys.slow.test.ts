@@ -74,21 +74,6 @@ describe.skipIf(server === undefined)('a table that fills keys', () => {
     expect(await same()).toBe(2);
   });
 
-  test("needs deletes at each start after one with 'keep'", async () => {
-    const { map, same } = await numbers('kept');
-    await new KvClient<object>({ proposer: keys.proposer, namespace: 'kept' }).set('9', { n: 1 });
-    const start = (deletes?: string) =>
-      pair.sync(['kept'], { to: new KvSink({ proposer: keys.proposer, tables: [map] }), deletes });
-    await (await start('keep')).close();
-    await expect(start()).rejects.toThrow("pass deletes: 'keep' again");
-    await (await start('sweep')).close();
-    const sync = await start();
-    await sync.copy();
-    await sync.caughtUp();
-    expect(await same()).toBe(0);
-    await sync.close();
-  });
-
   test('writes values of every kind as JSON', async () => {
     const columns = {
       a: 'text',

@@ -2,6 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { ADOPTED } from '../../src/databases/mysql/mysql-installer.ts';
+import { readSinkRecord } from '../../src/databases/pipeline/sink-record.ts';
+import { readProgress } from '../../src/databases/shared/copy-progress.ts';
 import { readRegistry } from '../../src/databases/sink/registry.ts';
 import { CREATED_MARK } from '../../src/databases/sink/table-design.ts';
 import { isReplaced } from '../../src/databases/sink/table-marks.ts';
@@ -34,4 +36,10 @@ test('the record of a cutover that 0.9.0 has stored is still found', () => {
   const { cutOvers, unregistered } = readRegistry(new Map(rows));
   expect([...cutOvers.values()]).toMatchObject([{ stream: 'shop', feeds: [{ table: 't' }] }]);
   expect(unregistered).toEqual([]);
+});
+
+test('the record that 0.9.0 has stored in a custom sink is still found', () => {
+  const progress = readFileSync(new URL('sink-record-0.9.json', import.meta.url), 'utf8');
+  const record = { places: ['prices'], keepsRows: true, cutOverAtMs: 1_799_000_000_000 };
+  expect(readSinkRecord(readProgress(progress))).toEqual(record);
 });

@@ -11,8 +11,6 @@ export interface StreamCursor {
   readonly progress?: string | undefined;
   /** A fingerprint of each table's map, by the name of the table. */
   readonly layouts: Readonly<Record<string, string>>;
-  /** Whether the last start had `deletes: 'keep'`. */
-  readonly keepsRows?: boolean | undefined;
 }
 
 /** A write, and the row that it is for. */

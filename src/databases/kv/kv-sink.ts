@@ -115,7 +115,7 @@ export class KvSink implements ChangeSink {
     const cursor = stored?.cursor;
     const writer = new KeyWriter(
       { proposer, metadata, claim, refused },
-      { cursor, progress, layouts, keepsRows: stored?.keepsRows },
+      { cursor, progress, layouts },
       revision,
     );
     this.#opened = { metadata, claim, refused, writer };
@@ -123,15 +123,8 @@ export class KvSink implements ChangeSink {
   }
 
   /** @internal */
-  get keepsRows(): boolean {
-    return this.#opened?.writer.cursor.keepsRows === true;
-  }
-
-  /** @internal */
-  async recordKeeping(keepsRows: boolean, signal: AbortSignal): Promise<void> {
-    const writer = this.#opened?.writer;
-    if (writer === undefined || keepsRows === this.keepsRows) return;
-    await writer.write([], { ...writer.cursor, keepsRows: keepsRows || undefined }, signal);
+  namespaceOf(table: string): string | undefined {
+    return this.#mapOf(table)?.namespace;
   }
 
   /** @internal */

@@ -24,8 +24,9 @@ const INDEXES = `select index_name, column_name, non_unique = 0, index_type, cas
     collation = 'D' /*!80013 , convert(expression using utf8mb4) */
   from information_schema.statistics ${OF_TABLE} order by index_name, seq_in_index`;
 const FOREIGN_KEYS = `select constraint_name, column_name, referenced_table_name,
-    referenced_column_name from information_schema.key_column_usage
-  ${OF_TABLE} and referenced_table_schema = database() order by constraint_name, ordinal_position`;
+    referenced_column_name, nullif(referenced_table_schema, database())
+  from information_schema.key_column_usage
+  ${OF_TABLE} and referenced_table_name is not null order by constraint_name, ordinal_position`;
 const ACTIONS = `select constraint_name, lower(delete_rule), lower(update_rule)
   from information_schema.referential_constraints
   where constraint_schema = database() and table_name = ?`;
@@ -80,7 +81,7 @@ function checkOf([name, clause]: SqlRows[number], isMariadb: boolean): CheckDesi
 }
 
 function membersOf(type: string): readonly string[] | undefined {
-  if (!type.startsWith('enum(')) return undefined;
+  if (!/^(enum|set)\(/.test(type)) return undefined;
   const members = type.match(/'(?:[^']|'')*'/g) ?? [];
   return members.map((member) => `${readLiteral(member)}`.replaceAll('\\\\', '\\'));
 }
@@ -155,12 +156,13 @@ function indexOf(rows: SqlRows): IndexDesign {
 }
 
 function foreignKeyOf(rows: SqlRows, actions: SqlRows): ForeignKeyDesign {
-  const [name, , parent] = rows[0] ?? [];
+  const [name, , parent, , database] = rows[0] ?? [];
   const [, onDelete, onUpdate] = actions.find(([each]) => each === name) ?? [];
   return {
     name: String(name),
     columns: rows.map((row) => String(row[1])),
     parent: String(parent),
+    parentDatabase: database ?? undefined,
     parentColumns: rows.map((row) => String(row[3])),
     actions: onDelete && onUpdate ? [onDelete, onUpdate] : undefined,
     deferral: '',

@@ -24,6 +24,7 @@ const NEXT_VALUE = /^nextval\((`(?:[^`]|``)+`\.`(?:[^`]|``)+`)\)$/;
 /** A `TABLESPACE` clause may come before the engine. */
 const COUNTER = /^\)(?: \/\*!.*?\*\/)* ENGINE=\w+ AUTO_INCREMENT=(\d+)/m;
 const DENIED = 1142;
+const NO_SUCH_COLUMN = 1054;
 
 interface NumberedColumn {
   readonly name: string;
@@ -102,15 +103,41 @@ export async function readFreeMysqlSequences(
   return found;
 }
 
+/** A dry run only lets the server check the privilege. */
+async function setSequence(
+  connection: SqlConnection,
+  sql: string,
+  last: bigint,
+  isDryRun: boolean,
+): Promise<void> {
+  await connection.query(`do if(${isDryRun}, 0, setval(${sql}, ${last}))`);
+}
+
+/** In a dry run, the statement fails after the check of the privilege, and before any change. */
+async function setCounter(
+  connection: SqlConnection,
+  sql: string,
+  last: bigint,
+  isDryRun: boolean,
+): Promise<void> {
+  const failure = isDryRun ? ', alter column coxswain_dry_run drop default' : '';
+  try {
+    await connection.query(`alter table ${sql} auto_increment = ${last + 1n}${failure}`);
+  } catch (error) {
+    if (!isDryRun || errorNumberOf(error) !== NO_SUCH_COLUMN) throw error;
+  }
+}
+
 export async function advanceFreeMysqlSequence(
   connection: SqlConnection,
   { last, name, schema }: FreeSequence,
+  isDryRun: boolean,
 ): Promise<string | undefined> {
   const names = (await connection.query(SEQUENCES)).rows.map(String);
   if (schema !== undefined || !names.includes(name)) return NO_SUCH_SEQUENCE;
   const sql = quoteMysqlName(name);
   try {
-    if (last !== undefined) await connection.query(`do setval(${sql}, ${last})`);
+    if (last !== undefined) await setSequence(connection, sql, last, isDryRun);
     return undefined;
   } catch (error) {
     if (errorNumberOf(error) !== DENIED) throw error;
@@ -123,6 +150,7 @@ export async function advanceMysqlSequences(
   database: string,
   table: string,
   used: SequenceValues,
+  isDryRun: boolean,
 ): Promise<SequenceValues> {
   const values = new Map<string, bigint>();
   const sql = quoteMysqlName(table);
@@ -132,14 +160,11 @@ export async function advanceMysqlSequences(
       `select concat(max(${quoteMysqlName(name)})) from ${sql}`,
     );
     const wanted = maxOf([rows[0]?.[0], used.get(name), 0n]) ?? 0n;
-    const statement =
-      sequence === undefined
-        ? `alter table ${sql} auto_increment = ${wanted + 1n}`
-        : `do setval(${sequence}, ${wanted})`;
     try {
       const last = await readLast(connection, table, column);
       // A sequence may have smaller numbers in its cache, and `setval` never moves it backwards.
-      if (wanted > last || sequence !== undefined) await connection.query(statement);
+      if (sequence !== undefined) await setSequence(connection, sequence, wanted, isDryRun);
+      else if (wanted > last) await setCounter(connection, sql, wanted, isDryRun);
       values.set(name, wanted > last ? wanted : last);
     } catch (error) {
       if (errorNumberOf(error) !== DENIED) throw error;

@@ -1,12 +1,7 @@
 // Opens a stream: checks the tables, claims the stream at the sink, and continues the source from
 // the cursor that the sink has stored.
 
-import type {
-  ChangeSink,
-  DescribeOptions,
-  OpenedSource,
-  SuspendedTable,
-} from '../../contracts/index.ts';
+import type { DescribeOptions, OpenedSource, SuspendedTable } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { type ConversionRules, RowConverter } from '../shared/converters.ts';
 import {
@@ -16,23 +11,16 @@ import {
   writeProgress,
 } from '../shared/copy-progress.ts';
 import { sourceErrorKind } from '../shared/source-errors.ts';
-import { foreignRows, keptRows } from '../sink/ownership.ts';
 import { type AcceptingOptions, raiseObjections } from './objections.ts';
 import { type PreparedTables, prepareTables } from './prepare-tables.ts';
+import { claimTables, type SinkOwner, withSinkRecord } from './sink-record.ts';
 import { type SessionParts, StreamSession } from './stream-session.ts';
-
-/** A sink that stores whether its last start had `deletes: 'keep'`. Use it after `open`. */
-export interface RowKeeper {
-  readonly keepsRows: boolean;
-  recordKeeping(keepsRows: boolean, signal: AbortSignal): Promise<void>;
-}
 
 export interface OpenParts extends SessionParts {
   /** Undefined: tables are copied again after lost changes only if the source is still current. */
   readonly onLost: 'resync' | 'stop' | undefined;
-  /** Whether a new stream needs empty tables. An SQL sink checks that itself, in its claim. */
-  readonly needsEmptySink: boolean;
-  readonly keeper: RowKeeper | undefined;
+  /** Undefined for an SQL sink, which has a registry of its own. */
+  readonly owner: SinkOwner | undefined;
   /** The tables that the source has described without some columns, so that they are incomplete. */
   readonly findNarrowed: (() => readonly SuspendedTable[]) | undefined;
   readonly converters: ConversionRules;
@@ -56,7 +44,7 @@ export async function openStream(
   { deferred, fencingToken, maySuspend, prepared }: OpenRequest,
   signal: AbortSignal,
 ): Promise<StreamSession> {
-  const { accepting, firstPhase, keeper, sink, source, status, stream } = parts;
+  const { accepting, firstPhase, owner, sink, source, status, stream } = parts;
   status.enter('starting');
   // Without a sweep, nothing would make up for the deletes that a suspended table has skipped.
   const isPartial = maySuspend && firstPhase === 'sweep';
@@ -67,18 +55,14 @@ export async function openStream(
   if (hasCursor !== undefined) raiseObjections(description, sink, accepting);
   const position = await sink.open(stream, fencingToken, signal);
   raiseObjections(description, sink, accepting);
-  if (parts.needsEmptySink && (position.cursor === undefined || keeper?.keepsRows)) {
-    const filled = await findFilled(sink, order, signal);
-    const refusal = keeper?.keepsRows ? keptRows : foreignRows;
-    if (filled.length > 0) throw refusal('the target', filled);
-  }
-  await keeper?.recordKeeping(firstPhase !== 'sweep', signal);
+  const record = owner && (await claimTables(parts, owner, position, order, signal));
   const opened = await openSource(parts, position.cursor, { isPartial }, signal);
   const { cursor, incomplete } = opened;
   const suspended = [...tables.suspended, ...(opened.uncaptured ?? [])];
   const skipped = suspended.map(({ table }) => table);
   const stored = readProgress(position.progress);
-  const progress = suspendCopies(beginCopies(stored, incomplete, firstPhase), skipped);
+  const copies = suspendCopies(beginCopies(stored, incomplete, firstPhase), skipped);
+  const progress = record === undefined ? copies : withSinkRecord(copies, record);
   const text = writeProgress(progress);
   if (cursor !== position.cursor || incomplete.length > 0 || text !== writeProgress(stored)) {
     await sink.apply({ from: position.cursor, to: cursor, progress: text, changes: [] }, signal);
@@ -100,19 +84,6 @@ export async function openStream(
     deferred: [...waiting, ...narrowed],
     converter: new RowConverter(parts.converters, description.tables),
   });
-}
-
-async function findFilled(
-  sink: ChangeSink,
-  tables: readonly string[],
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  const filled: string[] = [];
-  for (const table of tables) {
-    const keys = await sink.readKeys({ table, after: undefined, limit: 1 }, signal);
-    if (keys.length > 0) filled.push(table);
-  }
-  return filled;
 }
 
 async function openSource(

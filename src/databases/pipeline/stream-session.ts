@@ -30,6 +30,7 @@ import { findVictims } from './cascade-victims.ts';
 import { CopyPages, type CopyPagesParts, type RowsToWrite } from './copy-pages.ts';
 import { LockedTables } from './locked-tables.ts';
 import { RetrySchedule } from './retry-schedule.ts';
+import { readSinkRecord, withSinkRecord } from './sink-record.ts';
 import type { StatusKeeper } from './sync-status.ts';
 
 const KEYS_PER_READ = 500;
@@ -376,6 +377,12 @@ export class StreamSession {
       }
       throw error;
     }
+  }
+
+  /** For a sink that is no SQL database. Every later start of the stream is refused. */
+  async recordCutOver(cutOverAtMs: number, signal: AbortSignal): Promise<void> {
+    const record = { places: [], ...readSinkRecord(this.#progress), cutOverAtMs };
+    await this.#apply(NOTHING, this.#cursor, withSinkRecord(this.#progress, record), signal);
   }
 
   /** The target may have been corrected, so the next awaited step tries the rejected rows again. */

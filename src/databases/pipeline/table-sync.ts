@@ -27,6 +27,7 @@ import type { CheckedSetup } from './check-setup.ts';
 import { describeRejected, refuseOmittedTables, refuseRejectedRows } from './incomplete-target.ts';
 import { type OpenParts, openStream } from './open-stream.ts';
 import { isAboutSchema, type PreparedTables, suspensionError } from './prepare-tables.ts';
+import { findCutOver } from './sink-record.ts';
 import type { ChangeObserver, StreamSession } from './stream-session.ts';
 import {
   type GivesUp,
@@ -413,7 +414,7 @@ export class TableSync implements AsyncDisposable {
    * Resolves when the application can move to the target: it has caught up, every row is equal, and
    * its sequences are set. Stop the source's writers first. It rejects with ERR_CUT_OVER while they
    * write, if rows are rejected or differ, and for whatever else the application would miss. When
-   * it resolves, the stream is closed, and an SQL target refuses further streams for these tables.
+   * it resolves, the stream is closed, and the target refuses further streams for these tables.
    */
   async cutOver(options: CutOverOptions = {}): Promise<CutOverReport> {
     const work = async (signal: AbortSignal) =>
@@ -513,12 +514,14 @@ export class TableSync implements AsyncDisposable {
    */
   async uninstall(): Promise<void> {
     await this.close();
-    const { logger, readers, sink, source, stream } = this.#parts;
+    const { logger, owner, readers, sink, source, stream } = this.#parts;
     const { signal } = new AbortController();
     // Only the cursor names the reader in the source, so the cursor is removed last.
     const known = await sink.readCursor?.(stream, signal);
     if (sink.readCursor !== undefined) await source.forget(known, signal);
-    const last = await sink.forget(stream, signal);
+    // The record of a cutover has to stay, and such a sink can only forget everything.
+    const moved = owner && (await findCutOver(sink, stream, signal));
+    const last = moved === undefined ? await sink.forget(stream, signal) : moved.cursor;
     if (sink.readCursor === undefined || last !== known) await source.forget(last, signal);
     for (const reader of (await readers?.listReaders(signal)) ?? []) {
       const fact = `the source keeps its triggers for ${streamOf(reader)}`;

@@ -71,7 +71,7 @@ const FOREIGN_KEYS = `
 /** The size shows whether a view has rows, and needs no right on it. */
 const MATERIALIZED_VIEWS = `
   select nullif(n.nspname, current_schema()), c.relname, c.oid::regclass, c.relispopulated,
-    pg_relation_size(c.oid) > 0
+    pg_relation_size(c.oid) > 0, rtrim(pg_get_viewdef(c.oid), ';')
   from pg_class c join pg_namespace n on n.oid = c.relnamespace
   where c.relkind = 'm' and not exists (select from pg_depend
     where deptype = 'e' and (classid, objid) = ('pg_class'::regclass, c.oid))
@@ -124,10 +124,11 @@ export class PostgresProbe implements DatabaseProbe {
   advanceSequences(
     table: ProbedTable,
     used: SequenceValues,
+    isDryRun: boolean,
     signal: AbortSignal,
   ): Promise<SequenceValues> {
     return this.#withTable(BEGIN_WRITING, table, signal, (connection, catalog) =>
-      advanceSequences(connection, this.#database.label, catalog, used),
+      advanceSequences(connection, this.#database.label, catalog, used, isDryRun),
     );
   }
 
@@ -135,16 +136,23 @@ export class PostgresProbe implements DatabaseProbe {
     return withConnection(this.#database, signal, readFreeSequences);
   }
 
-  advanceFreeSequence(sequence: FreeSequence, signal: AbortSignal): Promise<string | undefined> {
-    return withConnection(this.#database, signal, (each) => advanceFreeSequence(each, sequence));
+  advanceFreeSequence(
+    sequence: FreeSequence,
+    isDryRun: boolean,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    return withConnection(this.#database, signal, (each) =>
+      advanceFreeSequence(each, sequence, isDryRun),
+    );
   }
 
   readMaterializedViews(signal: AbortSignal): Promise<readonly MaterializedView[]> {
     return withConnection(this.#database, signal, async (connection) => {
       const { rows } = await connection.query(MATERIALIZED_VIEWS);
-      return rows.map(([schema, name, sql, isPopulated, hasRows]): MaterializedView => {
+      return rows.map(([schema, name, sql, isPopulated, hasRows, query]): MaterializedView => {
         const content = isPopulated === 't' ? (hasRows === 't' ? 'rows' : 'empty') : 'none';
-        return { schema: schema ?? undefined, name: `${name}`, sql: `${sql}`, content };
+        const findStale = `select where ${sumOf(`${sql}`)} is distinct from ${sumOf(`(${query})`)}`;
+        return { schema: schema ?? undefined, name: `${name}`, sql: `${sql}`, content, findStale };
       });
     });
   }
@@ -198,6 +206,10 @@ export class PostgresProbe implements DatabaseProbe {
       return (await connection.query(OPEN_WRITES, [oid])).count > 0;
     });
   }
+}
+
+function sumOf(rows: string): string {
+  return `(select sum(hashtextextended(row(t.*)::text collate "C", 0)) from ${rows} t)`;
 }
 
 /** `rows` is the table, and a `where` for the rows that count. */

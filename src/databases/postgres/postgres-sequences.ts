@@ -102,6 +102,7 @@ async function advance(
   connection: SqlConnection,
   sequence: Sequence,
   used: readonly (bigint | undefined)[],
+  isDryRun: boolean,
 ): Promise<bigint | string> {
   const { canSet, end, isCyclic, role, sign, sql } = sequence;
   if (!canSet) {
@@ -115,6 +116,7 @@ async function advance(
     const statement = `alter sequence ${sql} as bigint no minvalue no maxvalue`;
     return isCyclic ? taken : `${sql} ends before ${wanted}: ${statement}`;
   }
+  if (isDryRun) return wanted;
   await connection.query('select setval($1::regclass, $2::bigint)', [sql, `${wanted}`]);
   return wanted;
 }
@@ -135,6 +137,7 @@ export async function advanceSequences(
   database: string,
   { columns, oid, sql }: CatalogTable,
   used: SequenceValues,
+  isDryRun: boolean,
 ): Promise<SequenceValues> {
   const values = new Map<string, bigint>();
   for (const [column, ...fields] of (await connection.query(OF_TABLE, [oid])).rows) {
@@ -143,7 +146,8 @@ export async function advanceSequences(
     const isNumber = WHOLE_NUMBER.test(columns.find((each) => each.name === name)?.type ?? '');
     const extreme = `trunc(${sequence.sign > 0n ? 'max' : 'min'}(${quoteName(name)})::numeric)`;
     const inRows = isNumber ? (await connection.query(`select ${extreme} from ${sql}`)).rows : [];
-    const last = await advance(connection, sequence, [used.get(name), maxOf(inRows.flat())]);
+    const taken = [used.get(name), maxOf(inRows.flat())];
+    const last = await advance(connection, sequence, taken, isDryRun);
     if (typeof last === 'string') throw new CoxswainError('ERR_SCHEMA', `${database}: ${last}`);
     values.set(name, last);
   }
@@ -164,9 +168,10 @@ export async function readFreeSequences(
 export async function advanceFreeSequence(
   connection: SqlConnection,
   { last, name, schema }: FreeSequence,
+  isDryRun: boolean,
 ): Promise<string | undefined> {
   const [row] = (await connection.query(BY_NAME, [schema ?? null, name])).rows;
   if (row === undefined) return NO_SUCH_SEQUENCE;
-  const result = await advance(connection, sequenceOf(row), [last]);
+  const result = await advance(connection, sequenceOf(row), [last], isDryRun);
   return typeof result === 'string' ? result : undefined;
 }

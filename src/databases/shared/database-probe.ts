@@ -57,6 +57,8 @@ export interface MaterializedView extends SchemaObject {
   readonly sql: string;
   /** `none`: it has never been refreshed, and cannot be read. */
   readonly content: 'none' | 'empty' | 'rows';
+  /** A query that has one row if a refresh would change the view, and otherwise none. */
+  readonly findStale: string;
 }
 
 /** A foreign key, with a query for the rows that break it. */
@@ -73,16 +75,21 @@ export interface DatabaseProbe {
   readSequences(table: ProbedTable, signal: AbortSignal): Promise<ReadonlyMap<string, Numbering>>;
   /**
    * Moves each sequence of the table past its rows, and past `used`. None moves backwards. Returns
-   * where they stand.
+   * where they stand. With `isDryRun`, it makes the same checks, and moves nothing.
    */
   advanceSequences(
     table: ProbedTable,
     used: SequenceValues,
+    isDryRun: boolean,
     signal: AbortSignal,
   ): Promise<SequenceValues>;
   readFreeSequences?(signal: AbortSignal): Promise<readonly FreeSequence[]>;
   /** Moves the sequence of that name forward. Returns the reason if that is not possible. */
-  advanceFreeSequence?(sequence: FreeSequence, signal: AbortSignal): Promise<string | undefined>;
+  advanceFreeSequence?(
+    sequence: FreeSequence,
+    isDryRun: boolean,
+    signal: AbortSignal,
+  ): Promise<string | undefined>;
   readMaterializedViews?(signal: AbortSignal): Promise<readonly MaterializedView[]>;
   /** A checksum of the ids of the large objects. */
   readLargeObjects?(signal: AbortSignal): Promise<RangeChecksum>;

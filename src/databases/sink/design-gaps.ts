@@ -205,14 +205,15 @@ function guessName({ sourceDialect, syntax }: DesignFacts, id: string): string {
 
 function keyGap(facts: DesignFacts, pair: TablePair, key: ForeignKeyDesign): DesignGap | undefined {
   const { sourceDialect, syntax } = facts;
-  const parent = facts.pairs.find(({ from }) => from.native?.id === key.parent);
+  const database = key.parentDatabase === undefined ? '' : `${syntax.quote(key.parentDatabase)}.`;
+  const parent = facts.pairs.find(({ from }) => database === '' && from.native?.id === key.parent);
   const [own, theirs] = [pick(pair, key.columns), parent && pick(parent, key.parentColumns)];
   if (own === undefined || (parent !== undefined && theirs === undefined)) return undefined;
   const namesOf = (table: TablePair, columns: readonly SourceColumn[]) =>
     [...(parent ? constantsOf(table) : []), ...columns].map(({ target }) => target);
   const names = namesOf(pair, own);
   const parentNames = parent && theirs ? namesOf(parent, theirs) : key.parentColumns;
-  const parentSql = parent?.sql ?? guessName(facts, key.parent);
+  const parentSql = parent?.sql ?? database + guessName(facts, key.parent);
   // Another stream may have given the parent any name, and added constant columns.
   const isPresent = pair.target.foreignKeys.some(({ columns, parent: id }) =>
     parent === undefined

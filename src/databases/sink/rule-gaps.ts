@@ -140,13 +140,33 @@ function translate({ sourceDialect, syntax }: DesignFacts, pair: TablePair, sql:
   return named.replace(/^json_valid\(("[^"]+")\)$/i, '$1 is null or $1::json is not null');
 }
 
-/** An enum that has become text needs a check for its members. */
-function memberChecks({ syntax }: DesignFacts, pair: TablePair): readonly CheckDesign[] {
-  return columnsOf(pair).flatMap(({ column, design: { members }, stored }) => {
-    if (!members?.length || stored.members !== undefined) return [];
-    const values = list(members, (member) => syntax.constant(member, ''));
-    const sql = `${syntax.quote(column.target)} in (${values})`;
-    return [{ name: `${column.target}_enum`, sql, isPortable: false }];
+/** The checks for what the source's type has refused, and the target's type takes. */
+function typeChecks(
+  { sourceDialect, syntax }: DesignFacts,
+  pair: TablePair,
+): readonly CheckDesign[] {
+  // Their values come from a counter, or from a parent.
+  const bound = new Set(pair.source.foreignKeys.flatMap(({ columns }) => columns));
+  return columnsOf(pair).flatMap(({ column, design: { members, name, type }, stored }) => {
+    const quoted = syntax.quote(column.target);
+    const text = (value: string) => syntax.constant(value, '');
+    const check = (kind: string, sql: string) => ({
+      name: `${column.target}_${kind}`,
+      sql,
+      isPortable: false,
+    });
+    if (members?.length && stored.members === undefined) {
+      if (!type.startsWith('set(')) return check('enum', `${quoted} in (${list(members, text)})`);
+      if (syntax.dialect === 'mysql' || converterOf(pair, column) !== undefined) return [];
+      const remove = (rest: string, member: string) =>
+        `replace(${rest}, ${text(`,${member},`)}, ',')`;
+      return check('set', `${members.reduce(remove, `',' || ${quoted} || ','`)} in (',', ',,')`);
+    }
+    const isUnsigned =
+      sourceDialect === 'mysql' && /^(?!tinyint\(1\)).* unsigned( zerofill)?$/.test(type);
+    const isSigned = syntax.dialect !== 'mysql' && /int|numeric|real|double/i.test(stored.type);
+    const isFree = !column.native?.isIdentity && !bound.has(name);
+    return isUnsigned && isSigned && isFree ? check('unsigned', `${quoted} >= 0`) : [];
   });
 }
 
@@ -164,7 +184,7 @@ export function checkGaps(facts: DesignFacts, pair: TablePair): readonly DesignG
   const checks = source.checks
     .filter(isReplicated)
     .map((check) => (isExact ? check : { ...check, sql: translate(facts, pair, check.sql) }));
-  return [...checks, ...memberChecks(facts, pair)].flatMap((check) => {
+  return [...checks, ...typeChecks(facts, pair)].flatMap((check) => {
     // In MySQL, the name of a check counts within the whole database.
     const keepsName = syntax.dialect !== 'mysql' || check.name.startsWith(`${target}_`);
     const name = keepsName ? check.name : nameFor(pair, check.name);

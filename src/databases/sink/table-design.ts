@@ -65,7 +65,7 @@ export interface ColumnDesign {
   readonly isRequired?: boolean;
   /** Undefined for the default of PostgreSQL or SQLite. */
   readonly collation?: CollationDesign | undefined;
-  /** The values of an enum. */
+  /** The values of an enum, or of a `set`. */
   readonly members?: readonly string[] | undefined;
   readonly sequence?: SequenceDesign | undefined;
 }
@@ -91,6 +91,8 @@ export interface ForeignKeyDesign {
   readonly columns: readonly string[];
   /** The `id` of the table. */
   readonly parent: string;
+  /** In MariaDB and MySQL, the parent's database, if that is another one. */
+  readonly parentDatabase?: string | undefined;
   readonly parentColumns: readonly string[];
   /** Such as `cascade`; undefined if the role cannot see the actions. */
   readonly actions: readonly [onDelete: string, onUpdate: string] | undefined;

@@ -68,14 +68,17 @@ export class SqliteProbe implements DatabaseProbe {
   advanceSequences(
     { name }: ProbedTable,
     used: SequenceValues,
+    isDryRun: boolean,
     signal: AbortSignal,
   ): Promise<SequenceValues> {
     return inSqlite(this.#database, 'write', { clock: this.#clock, signal }, (connection) => {
       const counter = readCounter(connection, name);
       if (counter === undefined) return new Map();
       const last = maxOf([counter.last, used.get(counter.column), 0n]) ?? 0n;
-      connection.run('delete from sqlite_sequence where name = ?', [counter.table]);
-      connection.run('insert into sqlite_sequence values (?, ?)', [counter.table, last]);
+      if (!isDryRun) {
+        connection.run('delete from sqlite_sequence where name = ?', [counter.table]);
+        connection.run('insert into sqlite_sequence values (?, ?)', [counter.table, last]);
+      }
       return new Map([[counter.column, last]]);
     });
   }

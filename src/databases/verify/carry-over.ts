@@ -54,13 +54,16 @@ export async function inspectTarget(
   ];
 }
 
+/** With `isDryRun`, it only finds out whether and where they would move. */
 export async function advanceSequences(
   access: StreamAccess,
   shapes: readonly TableShape[],
+  isDryRun: boolean,
 ): Promise<CarriedOver> {
   const parts: CarriedOver[] = [];
-  for (const shape of shapes) parts.push(await advanceTable(access, shape));
-  const free = await attempt('sequences', advanceFreeSequences, access, shapes);
+  for (const shape of shapes) parts.push(await advanceTable(access, shape, isDryRun));
+  const advanceFree = () => advanceFreeSequences(access, shapes, isDryRun);
+  const free = await attempt('sequences', advanceFree, access, shapes);
   return {
     sequences: parts.flatMap(({ sequences }) => sequences),
     findings: [...parts.flatMap(({ findings }) => findings), ...free],
@@ -82,6 +85,7 @@ async function attempt(
 async function advanceTable(
   { mappings, probes: { source, target }, signal }: StreamAccess,
   shape: TableShape,
+  isDryRun: boolean,
 ): Promise<CarriedOver> {
   if (target === undefined) return { sequences: [], findings: [] };
   const [from, to] = bothSides(shape, mappings);
@@ -107,7 +111,7 @@ async function advanceTable(
       add(`${fact}, so the target may use a number again: ${numbering.grant}`);
     } else if (numbering.last !== undefined) used.set(column, numbering.last);
   }
-  const moved = [...(await target.advanceSequences(to, used, signal))];
+  const moved = [...(await target.advanceSequences(to, used, isDryRun, signal))];
   const sequences = moved.map(([column, last]) => ({ table: shape.name, column, last: `${last}` }));
   return { sequences, findings };
 }
@@ -136,6 +140,7 @@ function nameOf({ name, schema }: SchemaObject): string {
 async function advanceFreeSequences(
   access: StreamAccess,
   shapes: readonly TableShape[],
+  isDryRun: boolean,
 ): Promise<readonly CutOverFinding[]> {
   const { probes, signal } = access;
   const { source, target } = probes;
@@ -143,7 +148,7 @@ async function advanceFreeSequences(
   const advance = async (sequence: FreeSequence) => {
     if (sequence.grant !== undefined) return `this role cannot read it: ${sequence.grant}`;
     if (target.advanceFreeSequence === undefined) return NO_SUCH_SEQUENCE;
-    return target.advanceFreeSequence(sequence, signal);
+    return target.advanceFreeSequence(sequence, isDryRun, signal);
   };
   const findings: CutOverFinding[] = [];
   for (const sequence of (await source?.readFreeSequences?.(signal)) ?? []) {
@@ -152,13 +157,13 @@ async function advanceFreeSequences(
     if (obstacle === undefined || (isForeign && !isMoving(access, shapes, sequence))) continue;
     const name = nameOf(sequence);
     const position = sequence.last === undefined ? '' : ` past ${sequence.last}`;
-    const message = `the sequence ${name} was not moved${position}, because ${obstacle}`;
+    const message = `the sequence ${name} cannot be moved${position}, because ${obstacle}`;
     findings.push({ name: `sequence:${name}`, message });
   }
   return findings;
 }
 
-/** A view from a dump of the schema cannot be read, and one from a migration has no rows. */
+/** A view from a dump of the schema cannot be read, and one from a migration has too few rows. */
 async function checkViews(
   access: StreamAccess,
   shapes: readonly TableShape[],
@@ -181,11 +186,24 @@ async function checkViews(
     name: `view:${name}`,
     message: `the materialized view ${name} ${problem}`,
   });
+  const stale: CutOverFinding[] = [];
+  for (const [name, view] of inTarget) {
+    if (view.content === 'none' || unfilled.some(([each]) => each === name)) continue;
+    if (!inSource.has(name) && !isMoving(access, shapes, view)) continue;
+    const count = await probes.target.countRows(view.findStale, signal).catch(reasonOfRefusal);
+    if (count === 0) continue;
+    const fact = count === 1 ? 'differs from its query' : `could not be checked (${count})`;
+    const when = 'once the writers have stopped, or accept this and run after the cutover';
+    const remedy = `run this ${when}: refresh materialized view ${view.sql}`;
+    const message = `the target's materialized view ${name} ${fact}; ${remedy}`;
+    stale.push({ name: `stale-view:${name}`, message });
+  }
   return [
     ...missing.map(([name]) => finding(name, 'is missing in the target; create it')),
     ...unfilled.map(([name, { sql }]) =>
       finding(name, `has not been filled in the target: refresh materialized view ${sql}`),
     ),
+    ...stale,
   ];
 }
 

@@ -31,8 +31,8 @@ export interface CutOverOptions extends SyncWaitOptions, Pick<VerifyOptions, 'on
   /** For how long at least no row of the source may change, in ms. Default 2000. */
   readonly quietMs?: number | undefined;
   /**
-   * Runs the checks, and leaves the stream running. The application may write meanwhile. The
-   * target's sequences still move forward. Default false.
+   * Runs the checks, changes nothing, and leaves the stream running. The application may write
+   * meanwhile. Default false.
    */
   readonly dryRun?: boolean | undefined;
   /** The names of the findings that do not make the call reject. Default: none. */
@@ -45,6 +45,7 @@ export interface CutOverOptions extends SyncWaitOptions, Pick<VerifyOptions, 'on
 export interface CutOverReport {
   /** How many rows were compared. All are equal. */
   readonly rows: number;
+  /** After a dry run: where the sequences would stand. */
   readonly sequences: readonly SequencePosition[];
   /** The messages of the findings that the option `accept` names. */
   readonly warnings: readonly string[];
@@ -166,17 +167,17 @@ async function finish(
 ): Promise<CutOverReport> {
   const { clock, sink } = access;
   const judge = async (): Promise<CutOverReport> => {
-    const { findings: more, sequences } = await advanceSequences(access, shapes);
+    const { findings: more, sequences } = await advanceSequences(access, shapes, dryRun);
     const all = [...checked.findings, ...more];
     const findings = all.filter(({ name }) => !accept.includes(name));
     if (findings.length > 0) throw incomplete(findings);
     return { rows: checked.rows, sequences, warnings: all.map(({ message }) => message) };
   };
-  const outcome = await access.run(async (_, signal) => {
+  const outcome = await access.run(async (session, signal) => {
     // A refusal is no failure of the stream.
     const [judged] = await Promise.allSettled([judge()]);
     if (judged.status === 'rejected' || dryRun || access.signal.aborted) return judged;
-    if (sink instanceof SqlSink) await sink.recordCutOver(clock.wallMs(), signal);
+    await (sink instanceof SqlSink ? sink : session).recordCutOver(clock.wallMs(), signal);
     access.end();
     return judged;
   });

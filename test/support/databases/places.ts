@@ -11,6 +11,7 @@ import {
 } from 'coxswain/databases';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
+import { afterEach } from 'vitest';
 import { drained } from './drained.ts';
 import { mariadb, openMariadb } from './mariadb.ts';
 import { server } from './pair.ts';
@@ -184,6 +185,34 @@ export function createStreams(): Streams {
       warnings.length = 0;
     },
   };
+}
+
+/**
+ * Call it once in a test file. After each test, its streams are closed and its databases dropped.
+ * `name` is unique among the files.
+ */
+export function usePlaces(name: string, connections = 1) {
+  const streams = createStreams();
+  const places: Place[] = [];
+  afterEach(async () => {
+    await streams.close();
+    await Promise.all(places.splice(0).map((place) => place.close()));
+  });
+  const open = async (kind: Kind, statements = 'select 1'): Promise<Place> => {
+    const place = await openPlace(kind, `${name}_${places.length}`, connections);
+    places.push(place);
+    await place.run(statements);
+    return place;
+  };
+  return { open, streams };
+}
+
+/** The findings for which a dry run rejects. */
+export function findingsOf(sync: TableSync): Promise<readonly { name: string; message: string }[]> {
+  return sync.cutOver({ dryRun: true }).then(
+    () => [],
+    (error) => error.cause?.findings ?? Promise.reject(error),
+  );
 }
 
 /** The values of the first key column of the rejected rows, sorted. */
