@@ -4,12 +4,12 @@
 // The event loop and the heap belong to the whole process. So all calls together get one slice in
 // each turn, and only one call at a time builds something large.
 import { CoxswainError } from '../errors.ts';
-import { nextTurn, systemClock } from '../host/index.ts';
+import { nextTurn, systemClock, TurnBudget } from '../host/index.ts';
 
 /** Work that yields wherever it may be interrupted. */
 export type Steps<T = void> = Generator<void, T, void>;
 
-const SLICE_MS = 10;
+const MAX_SLICE_MS = 10;
 /** A call that has taken this many slices is large. */
 const FEW_SLICES = 20;
 
@@ -18,7 +18,9 @@ let lastLarge: Promise<void> = Promise.resolve();
 
 export class Slices {
   readonly #signal: AbortSignal | undefined;
-  #dueMs = systemClock.now() + SLICE_MS;
+  readonly #budget = new TurnBudget(systemClock);
+  #sliceMs = Math.min(MAX_SLICE_MS, this.#budget.sliceMs);
+  #dueMs = systemClock.now() + this.#sliceMs;
   #count = 0;
   #release: (() => void) | undefined;
 
@@ -43,9 +45,11 @@ export class Slices {
 
   /** Waits for a new slice. */
   async next(): Promise<void> {
+    if (this.isDue) this.#budget.spend(this.#sliceMs);
     lastTurn = lastTurn.then(() => nextTurn(systemClock));
     await lastTurn;
-    this.#dueMs = systemClock.now() + SLICE_MS;
+    this.#sliceMs = Math.min(MAX_SLICE_MS, this.#budget.sliceMs);
+    this.#dueMs = systemClock.now() + this.#sliceMs;
     if (this.#signal?.aborted !== true) return;
     const details = { outcome: 'not-applied', cause: this.#signal.reason } as const;
     throw new CoxswainError('ERR_ABORTED', 'the signal was aborted', details);

@@ -24,6 +24,15 @@ export function containerMemory(read: ReadText = (path) => readFileSync(path, 'u
   return Math.min(...hard, ...(soft.includes(constrained) ? [] : [constrained]), limitOf(totalmem));
 }
 
+/** NaN if it cannot be read: on Linux, that takes a free file descriptor. */
+export function residentBytes(): number {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    return Number.NaN;
+  }
+}
+
 /** Infinity if there is no limit, or the runtime does not permit the question. */
 export function limitOf(read: () => number | undefined): number {
   try {

@@ -2,17 +2,16 @@
 // is short of processor time may need seconds for a few full requests, and without heartbeats for
 // that long it would lose its leadership.
 import type { Clock } from '../../contracts/index.ts';
-
-const SLICE_MS = 20;
+import { TurnBudget } from '../../host/index.ts';
 
 export class CallIntake {
   readonly #clock: Pick<Clock, 'now' | 'soon'>;
-  /** The time that calls have taken since the last pause. */
-  #spentMs = 0;
+  readonly #budget: TurnBudget;
   #pause: Promise<void> | undefined;
 
   constructor(clock: Pick<Clock, 'now' | 'soon'>) {
     this.#clock = clock;
+    this.#budget = new TurnBudget(clock);
   }
 
   /**
@@ -35,10 +34,18 @@ export class CallIntake {
     }
   }
 
+  /** Runs `work` as soon as there is time for it. */
+  async take<T>(work: () => T): Promise<T> {
+    let result: T | undefined;
+    await this.takeAll([work], Number.POSITIVE_INFINITY, () => {
+      result = work();
+    });
+    return result as T;
+  }
+
   #spend(ms: number): void {
-    this.#spentMs += ms;
-    if (this.#spentMs < SLICE_MS) return;
-    this.#spentMs = 0;
+    this.#budget.spend(ms);
+    if (!this.#budget.isSpent) return;
     this.#pause = new Promise((resolve) => {
       this.#clock.soon(() => {
         this.#pause = undefined;

@@ -2,9 +2,11 @@
 // that is short of processor time may need seconds for a few hundred, and sends no heartbeat
 // meanwhile.
 import type { Clock } from '../../contracts/index.ts';
+import { TurnBudget } from '../../host/index.ts';
 import { BatchLimit } from './batch-limit.ts';
 
-const SLICE_MS = 20;
+/** A batch cannot be interrupted, so its size aims at this time. */
+const BATCH_MS = 20;
 /** Reading the clock costs as much as a short entry, so it is read after 1, 2, 4, … entries. */
 const MAX_UNTIMED_ENTRIES = 64;
 
@@ -12,21 +14,29 @@ export class ApplySlice {
   /** `clock.now()` when entries last had to wait because the slice was used up. */
   overrunMs: number = Number.NEGATIVE_INFINITY;
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #batchLimit = new BatchLimit(SLICE_MS);
+  readonly #budget: TurnBudget;
+  readonly #batchLimit = new BatchLimit(BATCH_MS);
   /** How long batches have blocked the event loop since the last turn that is known of. */
   #batchesMs = 0;
+  #beganMs = 0;
   #endMs = 0;
   #entries = 0;
   #checkAt = 1;
 
-  constructor(clock: Pick<Clock, 'now'>) {
+  constructor(clock: Pick<Clock, 'now' | 'soon'>) {
+    this.#budget = new TurnBudget(clock);
     this.#clock = clock;
   }
 
   begin(): void {
-    this.#endMs = this.#clock.now() + SLICE_MS;
+    this.#beganMs = this.#clock.now();
+    this.#endMs = this.#beganMs + this.#budget.sliceMs;
     this.#entries = 0;
     this.#checkAt = 1;
+  }
+
+  end(): void {
+    this.#budget.spend(this.#clock.now() - this.#beganMs);
   }
 
   /** Runs `apply` with the most entries that a batch may have, and learns from its duration. */
@@ -45,7 +55,7 @@ export class ApplySlice {
    * gives nobody else a turn, so true is returned whenever its batches have used up a slice.
    */
   owesTurn(): boolean {
-    if (this.#batchesMs < SLICE_MS) return false;
+    if (this.#batchesMs < BATCH_MS) return false;
     this.#batchesMs = 0;
     return true;
   }

@@ -1,6 +1,7 @@
 // What `metrics()` returns: plain data, made at the call. Names end in their unit, `Ms`, `Bytes` or
 // `Index`; all others are counts. docs/reference/metrics.md lists all of them.
 import type { MemberId } from '../../contracts/index.ts';
+import { residentBytes } from '../../host/index.ts';
 import type { ProgressMode, RaftState, Role } from '../../raft/index.ts';
 import { bytesOf, versionOf } from '../../raft/index.ts';
 import { type StatusParts, standingOf } from '../observe/status.ts';
@@ -160,6 +161,7 @@ export interface MetricsHistograms {
  * @category Metrics
  */
 export interface ProcessResources {
+  /** NaN while the process has no free file descriptor. */
   readonly residentBytes: number;
   readonly heapUsedBytes: number;
   readonly heapTotalBytes: number;
@@ -318,13 +320,13 @@ function histogramsOf({
 }
 
 function resources(): ProcessResources {
-  const { external, heapTotal, heapUsed, rss } = process.memoryUsage();
+  const heap = process.getBuiltinModule('node:v8').getHeapStatistics();
   const { system, user } = process.cpuUsage();
   return {
-    residentBytes: rss,
-    heapUsedBytes: heapUsed,
-    heapTotalBytes: heapTotal,
-    externalBytes: external,
+    residentBytes: residentBytes(),
+    heapUsedBytes: heap.used_heap_size,
+    heapTotalBytes: heap.total_heap_size,
+    externalBytes: heap.external_memory,
     cpuUserMs: user / 1000,
     cpuSystemMs: system / 1000,
   };

@@ -28,7 +28,7 @@ describe('the intake of calls', () => {
   });
 
   it('gives all requests together one time slice in each turn, and keeps their order', async () => {
-    const { nextTurn, request, seen } = intakeWith(10);
+    const { nextTurn, request, seen } = intakeWith(13);
     for (const calls of ['abc', 'd', 'e', 'fg']) void request(calls);
     await macrotask();
     expect(seen.taken).toBe('ab');
@@ -41,7 +41,7 @@ describe('the intake of calls', () => {
   });
 
   it('leaves out the calls whose client has stopped waiting', async () => {
-    const { nextTurn, request, seen } = intakeWith(20);
+    const { nextTurn, request, seen } = intakeWith(25);
     const requests = [request('abcd', 30), request('e')];
     await nextTurn();
     await nextTurn();

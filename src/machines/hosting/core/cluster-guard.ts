@@ -3,7 +3,7 @@
 import type { Quota } from '../../../contracts/index.ts';
 import { KV_SINCE } from '../../../kv/internal.ts';
 import type { BlockedAddition, MachineGuard } from '../../abilities/index.ts';
-import { kindOfCall, readsNone } from '../../index.ts';
+import { kindOfCall, nameOfCall, readsNone } from '../../index.ts';
 import { checksumOfCall, projectionOfCommand } from './change-entries.ts';
 import type { CallGate } from './cluster-observer.ts';
 import {
@@ -63,6 +63,8 @@ export function guardOf(machine: GuardDeps, evaluator: MachineGuard['evaluator']
     refusalOf: (command) => machine.observer?.refusalOf(command),
     removalObstacle: (departure) => machine.observer?.states.removalObstacle(departure),
     maxUnapplied: (command) => machine.maxUnapplied(nameIn(command)),
+    nameOfQuery: (query) =>
+      isCustomCall(query) ? `${query.machine} ${nameOfCall(query.call)}` : '',
     untilAnswerable(query) {
       if (!isCustomCall(query)) return undefined;
       const starting = machine.observer?.startGate.untilOpen(query.machine);

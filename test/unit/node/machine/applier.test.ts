@@ -47,7 +47,7 @@ describe('the applier', () => {
   it('lets other work have its turn when entries have used up a time slice', () => {
     const bench = new ApplierBench();
     bench.apply = (command) => {
-      bench.nowMs += 12;
+      bench.nowMs += 13;
       return command;
     };
     bench.append('abcde');
@@ -55,7 +55,7 @@ describe('the applier', () => {
     expect(bench.applier.applied).toBe(2);
     bench.runSoon();
     bench.runSoon();
-    expect([bench.advanced, bench.applier.slice.overrunMs]).toEqual([[2, 4, 5], 48]);
+    expect([bench.advanced, bench.applier.slice.overrunMs]).toEqual([[2, 4, 5], 52]);
   });
 
   it('starts no entry before the promise of the one before it is settled', async () => {

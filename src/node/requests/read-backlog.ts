@@ -1,0 +1,77 @@
+// Runs queries within the budget of a turn, and keeps the others for later turns.
+//
+// - Queries of one name keep their order, and the names take turns. So a burst of one slow query
+//   hardly delays the others.
+// - A slow query is the last of its turn. Its answer is probably long, and whoever asked can then
+//   count that memory, and withdraw further queries, before the next answer is built.
+import type { Clock } from '../../contracts/index.ts';
+import { TurnBudget } from '../../host/index.ts';
+import { Deque } from '../../lib/deque.ts';
+
+export interface BacklogRead {
+  readonly settled: boolean;
+  isInBacklog: boolean;
+}
+
+/** A query that takes this long is slow. It is also the time for each name before the next one. */
+const SLOW_MS = 2;
+
+export class ReadBacklog<T extends BacklogRead> {
+  /** It includes the reads that have ended while they waited. */
+  size = 0;
+  readonly #clock: Pick<Clock, 'now'>;
+  readonly #budget: TurnBudget;
+  readonly #nameOf: (read: T) => string;
+  /** In the order in which the names are served. */
+  readonly #lanes = new Map<string, Deque<readonly [T, (read: T) => void]>>();
+  #leftMs = Number.POSITIVE_INFINITY;
+
+  constructor(clock: Pick<Clock, 'now' | 'soon'>, nameOf: (read: T) => string) {
+    this.#clock = clock;
+    this.#budget = new TurnBudget(clock);
+    this.#nameOf = nameOf;
+  }
+
+  /** True if a read that comes now would have to wait. */
+  get isBusy(): boolean {
+    return this.size > 0 || this.#leftMs <= 0;
+  }
+
+  add(read: T, work: (read: T) => void): void {
+    const name = this.#nameOf(read);
+    const lane = this.#lanes.get(name) ?? new Deque();
+    this.#lanes.set(name, lane);
+    lane.push([read, work]);
+    read.isInBacklog = true;
+    this.size++;
+  }
+
+  /** Runs `work` at once, and returns the time that it has taken. */
+  run(read: T, work: (read: T) => void): number {
+    const beganMs = this.#clock.now();
+    work(read);
+    const tookMs = this.#clock.now() - beganMs;
+    this.#budget.spend(tookMs);
+    this.#leftMs = tookMs >= SLOW_MS ? 0 : this.#leftMs - tookMs;
+    return tookMs;
+  }
+
+  /** Call it once in each turn, before `run` and `drain`. */
+  beginTurn(): void {
+    this.#leftMs = this.#budget.sliceMs;
+  }
+
+  drain(): void {
+    for (const [name, lane] of this.#lanes) {
+      if (this.#leftMs <= 0) return;
+      for (let laneMs = 0; laneMs < SLOW_MS && lane.length > 0; ) {
+        const [read, work] = lane.shift() as readonly [T, (read: T) => void];
+        this.size--;
+        read.isInBacklog = false;
+        if (!read.settled) laneMs += this.run(read, work);
+      }
+      this.#lanes.delete(name);
+      if (lane.length > 0) this.#lanes.set(name, lane);
+    }
+  }
+}
