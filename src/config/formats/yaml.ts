@@ -80,6 +80,9 @@ function* tokensOf(text: string, lineCounter: LineCounter): Steps<CST.Token[]> {
   for (const source of new Lexer().lex(text)) {
     yield;
     for (const token of parser.next(source)) tokens.push(token);
+    // The composer recurses, and V8 may abort with a full stack. The parser's stack also holds the
+    // document and a scalar.
+    checkDepth(parser.stack.length - 3, lineCounter.lineStarts.length);
     // Nothing after the first error is needed.
     if (tokens.at(-1)?.type === 'error') break;
   }

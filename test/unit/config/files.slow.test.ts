@@ -121,6 +121,8 @@ describe('an import', () => {
     ['json', '{"a":{"$base64":"*"}}', /line 1: the value is not valid base64/],
     ['json', '{"a":{"$value":1,"b":2}}', /line 1: .*remove 'b'/],
     ['json', `{"a":${'['.repeat(100_000)}`, /line 1: values are nested over 100 deep/],
+    ['yaml', `a: ${'['.repeat(2000)}`, /line 1: values are nested over 100 deep/],
+    ['yaml', `a:\n${'- '.repeat(2000)}b`, /line 2: values are nested over 100 deep/],
     ['json', `{"a":1,\n"${'k'.repeat(2000)}":2}`, /line 2: .*a key is a text of 1 to/],
     ['yaml', 'a: 1\n"a": 2', /line 2: 'a' is already set in line 1/],
     ['yaml', 'a:\n  b: 1\na.b: 2', /line 3: line 2 also results in/],
