@@ -1,6 +1,7 @@
 // Creates folders that survive a power cut, and tells how much space is free on their disk.
 import { chmod, mkdir, open, rmdir, stat, statfs } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
+import { awaitDescriptor } from './await-descriptor.ts';
 import { runProgram } from './run-program.ts';
 
 const OWNER_ONLY = 0o700;
@@ -70,7 +71,7 @@ function systemError(code: string, what: string): Error {
 export async function syncFolder(path: string): Promise<void> {
   // Windows cannot sync folders, and does not need to.
   if (process.platform === 'win32') return;
-  const folder = await open(path, 'r');
+  const folder = await awaitDescriptor(path, () => open(path, 'r'));
   try {
     await folder.sync();
   } catch (error) {

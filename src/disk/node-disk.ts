@@ -2,6 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { type FileHandle, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
+import { awaitDescriptor } from './await-descriptor.ts';
 import type { FileTree, TreeSystem } from './file-tree.ts';
 import { lockFolder } from './folder-lock.ts';
 import { freeBytesReader, makeFolder, syncFolder } from './folders.ts';
@@ -12,8 +13,9 @@ const FLAGS = { read: 'r', write: 'r+', create: 'w+' } as const;
 
 const files: Files = {
   makeFolder,
-  list: (folder) => readdir(folder),
-  open: async (path, how) => openFile(await open(path, FLAGS[how], 0o600)),
+  list: (folder) => awaitDescriptor(folder, () => readdir(folder)),
+  open: async (path, how) =>
+    openFile(await awaitDescriptor(path, () => open(path, FLAGS[how], 0o600))),
   rename: (from, to) => rename(from, to),
   remove: (path) => rm(path, { force: true }),
   syncFolder,
@@ -37,7 +39,7 @@ export const diskSystem: DiskSystem = {
 const tree: FileTree = {
   exists: (path) => existsSync(path),
   entries: (folder) => readdirSync(folder, { withFileTypes: true }),
-  readText: (path) => readFile(path, 'utf8'),
+  readText: (path) => awaitDescriptor(path, () => readFile(path, 'utf8')),
   makeFolders: async (path) => void (await mkdir(path, { recursive: true, mode: 0o700 })),
   move: (from, to) => rename(from, to),
   remove: (path) => rm(path, { recursive: true, force: true }),

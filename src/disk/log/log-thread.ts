@@ -7,6 +7,7 @@ import type * as NodeThreads from 'node:worker_threads';
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
 import { printable } from '../../errors.ts';
 import { messageOf } from '../../lib/error-helpers.ts';
+import { awaitDescriptor } from '../await-descriptor.ts';
 import { cannotSync } from '../folders.ts';
 import type { Files, LogFile, LogFiles } from '../system.ts';
 import { plainLogFiles } from './plain-log-files.ts';
@@ -118,7 +119,7 @@ class LogThread implements LogFiles {
   }
 
   async open(path: string): Promise<LogFile> {
-    const file = (await this.#call('openSync', path, FLAGS)) as number;
+    const file = (await awaitDescriptor(path, () => this.#call('openSync', path, FLAGS))) as number;
     return {
       write: async (at, bytes) => {
         const isOurs = bytes.buffer === this.#memory.buffer;
@@ -137,7 +138,7 @@ class LogThread implements LogFiles {
   async syncFolder(path: string): Promise<void> {
     // Windows cannot sync folders, and does not need to.
     if (process.platform === 'win32') return;
-    const folder = await this.#call('openSync', path, 'r');
+    const folder = await awaitDescriptor(path, () => this.#call('openSync', path, 'r'));
     try {
       await this.#call('fsyncSync', folder);
     } catch (error) {
