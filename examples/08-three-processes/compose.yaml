@@ -13,6 +13,7 @@ x-member: &member
     COXSWAIN_INSECURE: "true"
     COXSWAIN_HTTP_URLS: http://127.0.0.1:7480,http://127.0.0.1:7481,http://127.0.0.1:7482
   restart: unless-stopped
+  ulimits: { nofile: 65536 }
   # A leader hands over before it ends.
   stop_grace_period: 30s
   healthcheck:

@@ -23,5 +23,8 @@ export COXSWAIN_BACKUP_LOG_EVERY_MS=10000
 # export COXSWAIN_PEER_SECRET_FILE="/etc/coxswain/peer-secret"
 # export COXSWAIN_REPLICATE=prod.shop,prod.stock
 
+# Each caller takes a file descriptor. Node.js raises its limit to this one.
+[ "$(ulimit -Hn)" = unlimited ] || [ "$(ulimit -Hn)" -ge 65536 ] || ulimit -n 65536
+
 # Without npx in between, SIGTERM reaches the member.
 exec node_modules/.bin/coxswain serve --edit --cert "/etc/coxswain/cert.pem" --key "/etc/coxswain/key.pem"

@@ -1,9 +1,16 @@
 // What a member answers over HTTP: probes, metrics, the inspector, clients and other sites.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { NodeHandler } from '../carriers/index.ts';
+import type { Logger } from '../contracts/index.ts';
+import { systemClock } from '../host/index.ts';
 import { originForm } from '../http/common/index.ts';
 import type { ApiHandler } from '../http/index.ts';
-import { type Authenticator, refuseUnready, refuseUnreadyUpgrade } from '../http/internal.ts';
+import {
+  type Authenticator,
+  CallIntake,
+  refuseUnready,
+  refuseUnreadyUpgrade,
+} from '../http/internal.ts';
 import {
   type Authorize,
   createInspector,
@@ -23,6 +30,7 @@ import type { Sites } from './member/sites.ts';
 
 export interface EndpointsParts {
   readonly node: () => MemberNode | undefined;
+  readonly logger: Logger;
   readonly isLive: () => boolean;
   /** Returns why the member is not ready, or undefined if it is. */
   readonly obstacle: () => string | undefined;
@@ -46,6 +54,7 @@ export class Endpoints {
   readonly #parts: EndpointsParts;
   readonly #isAllowed: (request: IncomingMessage) => boolean;
   readonly #inspector: Inspector;
+  readonly #scrapes = new CallIntake(systemClock);
   /** Undefined until the member is prepared for writes. */
   #api: ApiHandler | undefined;
   #isClosing = false;
@@ -74,7 +83,29 @@ export class Endpoints {
     this.#inspector = createInspector(options);
   }
 
+  /** An error that left a request's listener would end the process. */
   readonly handler: NodeHandler = (request, response, next) => {
+    let isPassedOn = false;
+    const passOn = () => {
+      isPassedOn = true;
+      next?.();
+    };
+    try {
+      this.#route(request, response, next && passOn);
+    } catch (err) {
+      // The application's own routes keep their errors.
+      if (isPassedOn) throw err;
+      this.#fail(response, err);
+    }
+  };
+
+  #fail(response: ServerResponse, err: unknown): void {
+    this.#parts.logger.error({ err }, 'an HTTP request failed');
+    if (response.headersSent) response.destroy();
+    else say(response, 500, 'The request has failed. The log of this process has the error.');
+  }
+
+  readonly #route: NodeHandler = (request, response, next) => {
     const { sites } = this.#parts;
     const [path = ''] = originForm(request.url ?? '').split('?', 1);
     const [, first] = path.split('/', 2);
@@ -129,7 +160,7 @@ export class Endpoints {
   }
 
   #answer(path: string, request: IncomingMessage, response: ServerResponse): void {
-    const { backups, isLive, lives, machines, node, obstacle, sites, tokens } = this.#parts;
+    const { isLive, obstacle, tokens } = this.#parts;
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       say(response, 405, 'Use GET.', { allow: 'GET, HEAD' });
     } else if (path === '/live') {
@@ -140,18 +171,26 @@ export class Endpoints {
       const shown = this.#isAllowed(request) ? `not ready: ${why}` : 'not ready';
       say(response, why === undefined ? 200 : 503, why === undefined ? 'ready' : shown);
     } else if (tokens.bearerOf(request)?.metrics ?? this.#isAllowed(request)) {
-      const monitors = [sites?.monitor ?? [], backups?.() ?? [], lives ?? []].flat();
-      const ofNode = (member: MemberNode) => [
-        nodeMetrics(member),
-        ...(this.#parts.monitors?.(member) ?? []),
-        ...(machines ? [machineMetrics(member, machines.read)] : []),
-      ];
-      const sources = [...[node() ?? []].flat().flatMap(ofNode), labelledBy(node(), monitors)];
-      response.writeHead(200, { 'content-type': prometheusType }).end(prometheusText(sources));
+      const send = (text: string) =>
+        void response.writeHead(200, { 'content-type': prometheusType }).end(text);
+      const sent = this.#scrapes.take(() => send(this.#metrics()));
+      sent.catch((err: unknown) => this.#fail(response, err));
     } else {
       const problem = tokens.bearerOf(request) ? NO_TOKEN : tokens.explainRefusal(request);
       say(response, 401, problem, { 'www-authenticate': 'Bearer' });
     }
+  }
+
+  #metrics(): string {
+    const { backups, lives, machines, node, sites } = this.#parts;
+    const monitors = [sites?.monitor ?? [], backups?.() ?? [], lives ?? []].flat();
+    const ofNode = (member: MemberNode) => [
+      nodeMetrics(member),
+      ...(this.#parts.monitors?.(member) ?? []),
+      ...(machines ? [machineMetrics(member, machines.read)] : []),
+    ];
+    const sources = [...[node() ?? []].flat().flatMap(ofNode), labelledBy(node(), monitors)];
+    return prometheusText(sources);
   }
 }
 

@@ -9,8 +9,8 @@ import { requireLease, withoutOwner } from './access/lease-owners.ts';
 import { checkQueryRights, visibleQuery } from './access/rights.ts';
 import type { Principal } from './access/tokens.ts';
 import type { Reservation } from './common/index.ts';
-import { HttpError } from './common/index.ts';
 import { ANY_QUERY, type Gateway } from './gateway.ts';
+import { tooBusy } from './waiting-room.ts';
 
 /** A page of keys has at most this many. */
 const PAGE_KEYS = 1000;
@@ -42,13 +42,13 @@ export class KeyReader {
    * query that the token may not make. Make all calls in one turn: they share a confirmation.
    */
   tryRead(query: KvQuery, options: ReadOptions): Promise<KvAnswer | undefined> {
-    const { keys, node } = this.#gateway;
+    const { intake, keys, node } = this.#gateway;
     const leases = checkQueryRights(this.#principal, query);
     const { consistency } = options;
     const confirmed =
       this.#confirmations.get(consistency) ?? node.read(ANY_QUERY as never, options);
     this.#confirmations.set(consistency, confirmed);
-    return confirmed.then(() => {
+    const read = () => {
       if (this.#bytes >= ANSWER_BYTES || !this.#reservation.hasRoom()) return undefined;
       const isLong =
         query.type === 'list' && typeof query.limit === 'number' && query.limit > PAGE_KEYS;
@@ -56,19 +56,24 @@ export class KeyReader {
         ? { ...query, limit: PAGE_KEYS }
         : visibleQuery(this.#principal, query, keys);
       const { answer, bytes } = keys.queryPage(asked, this.#pageBytes);
-      this.#bytes += bytes;
-      this.#reservation.hold(bytes);
+      this.count(bytes);
       for (const lease of leases) requireLease(this.#principal, 'read', keys, lease);
       return withoutOwner(answer);
-    });
+    };
+    return confirmed.then(query.type === 'get' ? read : () => intake.take(read));
   }
 
   /** Rejects with ERR_QUEUE_FULL if there is no room for the answer. */
   async read(query: KvQuery, options: ReadOptions = {}): Promise<KvAnswer> {
     const answer = await this.tryRead(query, options);
     if (answer !== undefined) return answer;
-    const message = 'too many long responses are in progress; try again';
-    throw new HttpError(429, 'ERR_QUEUE_FULL', message, { 'retry-after': '1' });
+    throw tooBusy();
+  }
+
+  /** Counts an answer until `release`. */
+  count(bytes: number): void {
+    this.#bytes += bytes;
+    this.#reservation.hold(bytes);
   }
 
   /** Call it when the answers have become a response, which is counted in their place. */

@@ -42,8 +42,9 @@ export function requestError(thrown: unknown): WireError {
 export function errorResponse(thrown: unknown): OutgoingResponse {
   const error = requestError(thrown);
   const json = JSON.stringify({ error });
-  if (thrown instanceof HttpError) return jsonResponse(json, thrown.status, thrown.headers);
-  return jsonResponse(json, STATUSES[error.code] ?? (error.retryable ? 503 : 500));
+  const usual = { status: STATUSES[error.code] ?? (error.retryable ? 503 : 500), headers: {} };
+  const { headers, status } = thrown instanceof HttpError ? thrown : usual;
+  return jsonResponse(json, status, status === 429 ? { 'retry-after': '1', ...headers } : headers);
 }
 
 /**

@@ -113,7 +113,7 @@ function metric<Part extends object>(
 
 /** Unknown values are omitted: 0 would mean something else. */
 function samplesOf(key: string, labels: NodeLabels, value: MetricValue): readonly Sample[] {
-  if (value === undefined) return [];
+  if (value === undefined || Number.isNaN(value)) return [];
   if (typeof value === 'number' || typeof value === 'boolean') {
     return [{ labels, value: Number(value) }];
   }

@@ -325,6 +325,7 @@ export const IMPORT_TABLE: ImportTable = {
       'http/common',
       'http/protocol',
       'encoding/framing',
+      'encoding/msgpackr',
       'machines',
       'machines/live-queries',
       'kv',

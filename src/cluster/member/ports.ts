@@ -11,6 +11,7 @@ import type { Security } from '../../tcp/internal.ts';
 import type { Endpoints } from '../endpoints.ts';
 import { identityWithoutStore } from '../membership/discovery.ts';
 import type { ClusterSettings } from '../options/settings.ts';
+import { limitConnections } from './connection-limit.ts';
 import { HttpServer } from './http-server.ts';
 import { HttpsServer } from './https-server.ts';
 
@@ -35,6 +36,7 @@ export async function listenForHttp(
     ? new HttpsServer(https, endpoints.handler, { clock, logger })
     : new HttpServer(endpoints.handler);
   server.keepAliveTimeout = KEEP_ALIVE_MS;
+  limitConnections(server, { clock, logger });
   server.on('upgrade', (request, _socket, head) => endpoints.upgrade(request, head));
   try {
     // Without `exclusive`, other clusters under one primary of node:cluster could share the port.

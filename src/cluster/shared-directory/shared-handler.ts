@@ -54,6 +54,7 @@ export class SharedHandler {
     const { api, logger } = parts.settings;
     this.#parts = parts;
     this.#endpoints = new Endpoints({
+      logger,
       node: () => undefined,
       isLive: parts.isLive,
       obstacle: () => this.#obstacle(),

@@ -67,6 +67,7 @@ export class WorkerBackend implements Backend {
     this.#given = { site, peers };
     this.addresses = workerAddresses(connect);
     this.endpoints = new Endpoints({
+      logger,
       node: () => undefined,
       isLive: () => true,
       // An outage of the cluster must not take every worker out of its load balancer.

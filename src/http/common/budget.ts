@@ -13,9 +13,14 @@ const RESERVED_BYTES = 2 * MIB;
 /** The fixed cost of a request. It limits each name to 2,048 requests in progress. */
 const REQUEST_BYTES = 16 * 1024;
 
+/** Without a reason, each abort would create an error with its stack. */
+const NO_ROOM = 'there is no room for the answer';
+
 interface Account {
   bytes: number;
   turn: Promise<void>;
+  /** The requests that want to know when there is no more room. */
+  readonly watching: Set<AbortController>;
 }
 
 /** The memory that one request has reserved. */
@@ -24,6 +29,10 @@ export interface Reservation {
   add(bytes: number): void;
   /** False while a limit is exceeded. */
   hasRoom(): boolean;
+  /** Returns a controller that aborts once a limit is exceeded, or the request has ended. */
+  whileRoom(): AbortController;
+  /** True once the request has ended. */
+  isReleased(): boolean;
   /** Counts bytes that already exist, such as a response. Only later requests are rejected. */
   hold(bytes: number): void;
   /**
@@ -47,14 +56,22 @@ export class RequestBudget {
 
   /** Throws a retryable ERR_QUEUE_FULL if there is no room for another request of this name. */
   open(name: string): Reservation {
-    const account = this.#accounts.get(name) ?? { bytes: 0, turn: Promise.resolve() };
+    const account = this.#accounts.get(name) ?? {
+      bytes: 0,
+      turn: Promise.resolve(),
+      watching: new Set(),
+    };
     let own = 0;
     let isReleased = false;
+    let watching: AbortController | undefined;
     const hold = (bytes: number) => {
       if (isReleased) return;
       own += bytes;
       account.bytes += bytes;
       this.#bytes += bytes;
+      if (account.watching.size === 0 || hasRoom()) return;
+      for (const each of account.watching) each.abort(NO_ROOM);
+      account.watching.clear();
     };
     const hasRoom = (bytes = 0) =>
       account.bytes + bytes <=
@@ -69,6 +86,7 @@ export class RequestBudget {
       if (isReleased) return;
       hold(-own);
       isReleased = true;
+      if (watching !== undefined && account.watching.delete(watching)) watching.abort(NO_ROOM);
       if (account.bytes === 0) this.#accounts.delete(name);
     };
     const inTurn = <T>(work: () => Promise<T>) => {
@@ -77,9 +95,16 @@ export class RequestBudget {
       account.turn = result.then(rest, rest);
       return result;
     };
+    const whileRoom = () => {
+      if (watching !== undefined) account.watching.delete(watching);
+      watching = new AbortController();
+      if (isReleased || !hasRoom()) watching.abort(NO_ROOM);
+      else account.watching.add(watching);
+      return watching;
+    };
     add(REQUEST_BYTES);
     this.#accounts.set(name, account);
-    return { add, hasRoom, hold, inTurn, release };
+    return { add, hasRoom, hold, inTurn, isReleased: () => isReleased, release, whileRoom };
   }
 }
 

@@ -50,12 +50,11 @@ export async function importFile(exchange: ApiExchange): Promise<OutgoingRespons
     exchange,
     keys.format === 'yaml' ? MAX_YAML_BYTES : MAX_FILE_BYTES,
   );
-  const { runImport } = await import('../../config/internal.ts');
   const deletes = switches['deleteMissing'] === true;
   const warnings = checkLineBreaks(headers, content, { format: keys.format, deletes });
   const hungUp = new AbortController();
   void exchange.ended.then(() => hungUp.abort());
-  const options: ImportOptions = {
+  const options: Omit<ImportOptions, 'proposer'> = {
     ...keys,
     ...switches,
     content,
@@ -70,15 +69,15 @@ export async function importFile(exchange: ApiExchange): Promise<OutgoingRespons
     onWarning: (message) => void warnings.push(message),
     ...withoutUndefined({ ifRevision }),
   };
-  if (isPreview) return withPrecondition(preview(options, warnings));
-  const skipped =
-    skip === undefined
-      ? undefined
-      : await withPrecondition(
-          keysAt(skip, { ...options, proposer: withReadLimit(proposerOf(exchange), exchange) }),
-        );
-  const result = await withPrecondition(runImport(options, { skipped }));
-  return jsonResponse(JSON.stringify(withWarnings(result, warnings)));
+  const run = async (inTurn: ApiExchange) => {
+    const withProposer = () => ({ ...options, proposer: withReadLimit(proposerOf(inTurn)) });
+    if (isPreview) return preview(withProposer(), warnings);
+    const { runImport } = await import('../../config/internal.ts');
+    const skipped = skip === undefined ? undefined : await keysAt(skip, withProposer());
+    const result = await runImport(withProposer(), { skipped });
+    return jsonResponse(JSON.stringify(withWarnings(result, warnings)));
+  };
+  return withPrecondition(exchange.parts.files.run(exchange, run));
 }
 
 /** A URL has no room for hundreds of names. `if-match` keeps the positions valid. */
@@ -125,12 +124,15 @@ export async function exportFile(exchange: ApiExchange): Promise<OutgoingRespons
   const { exportPieces } = await import('../../config/internal.ts');
   const warnings: string[] = [];
   const onWarning = (message: string) => void warnings.push(encodeURIComponent(message));
-  const pieces = await exportPieces({
+  const options = {
     ...keys,
     ...withoutUndefined({ revision: parameters.number('revision') }),
     nested: parameters.isOn('nested'),
     onWarning,
-  });
+  };
+  const pieces = await exchange.parts.files.run(exchange, (inTurn) =>
+    exportPieces({ ...options, proposer: withReadLimit(proposerOf(inTurn)) }),
+  );
   const headers = {
     'content-type': keys.format === 'json' ? 'application/json' : 'text/plain; charset=utf-8',
     ...(warnings.length > 0 && { 'coxswain-warning': warnings.join(', ') }),
@@ -142,25 +144,22 @@ function keysOf(
   exchange: ApiExchange,
   right: KeyRight,
   parameters: QueryParameters,
-): { proposer: KvProposer; namespace: string; prefix: string; format: ConfigFormat } {
+): { namespace: string; prefix: string; format: ConfigFormat } {
   const { key, namespace } = keyOrNamespaceOf(exchange);
   if (key !== '') throw badRequest(NAMESPACE_ONLY);
   requireKey(exchange.principal, right, namespace);
   const format = (parameters.text('format') ?? 'json') as ConfigFormat;
-  const proposer = withReadLimit(proposerOf(exchange), exchange);
-  return { proposer, namespace, prefix: parameters.text('prefix') ?? '', format };
+  return { namespace, prefix: parameters.text('prefix') ?? '', format };
 }
 
-function withReadLimit({ propose, read }: KvProposer, { reservation }: ApiExchange): KvProposer {
+function withReadLimit({ propose, read }: KvProposer): KvProposer {
   let total = 0;
   return {
     propose,
     async read(query, options) {
       const answer = await read(query, options);
       for (const { content, key } of answer.versions) {
-        const bytes = KEY_BYTES + key.length + (content?.length ?? 0);
-        total += bytes;
-        reservation.hold(bytes);
+        total += KEY_BYTES + key.length + (content?.length ?? 0);
       }
       if (total <= MAX_READ_BYTES) return answer;
       const message = 'the keys take over 16 MiB: name a prefix, or use the command of coxswain';

@@ -14,6 +14,7 @@ import { badRequest, HttpError, type OutgoingResponse, wrongMethod } from '../co
 import { type ApiExchange, bodyText, readBody, readFields } from '../exchange.ts';
 import { jsonResponse } from '../responses.ts';
 import type { ServedData } from '../served-machines.ts';
+import { exportInTurn } from '../waiting-room.ts';
 import { sendLines } from './json-lines.ts';
 import { machineOf, requireExactNumbers, requireJson } from './machines.ts';
 import { present, QueryParameters } from './request-parts.ts';
@@ -32,7 +33,7 @@ export async function getData(exchange: ApiExchange): Promise<OutgoingResponse |
   const [data, part] = dataOf(exchange);
   if (part === 'export') {
     new QueryParameters(exchange, []);
-    return sendLines(exchange, data.export());
+    return exportInTurn(exchange, () => sendLines(exchange, data.export()));
   }
   if (part === 'state') return answer(data.read(pageRequestOf(exchange)));
   const query = new QueryParameters(exchange, part === 'messages' ? [...PAGING, 'state'] : PAGING);

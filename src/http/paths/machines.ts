@@ -19,8 +19,10 @@ import { isAllowed, requireNamespace } from '../access/rights.ts';
 import type { OutgoingResponse } from '../common/index.ts';
 import { badRequest, HttpError } from '../common/index.ts';
 import { type ApiExchange, bodyText, readBody } from '../exchange.ts';
+import { requireSmall } from '../input-limits.ts';
 import { jsonResponse } from '../responses.ts';
 import { requireSchema, type ServedMachine } from '../served-machines.ts';
+import { answerInRoom } from '../waiting-room.ts';
 import { isJsonType } from './contents.ts';
 import { exactJson, NotJson } from './exact-json.ts';
 import { sizeOfJson } from './json-size.ts';
@@ -30,10 +32,8 @@ const MAX_INPUT_BYTES = 4 * 1024 * 1024;
 /** Typed JSON is read and written several times as slowly. */
 const MAX_TYPED_INPUT_BYTES = 256 * 1024;
 const MAX_TYPED_LENGTH = 1024 * 1024;
-/** A million empty objects fit into a body, and would block the member for seconds. */
-const MAX_OBJECTS = 2 ** 18;
-/** So would the 400,000 entries of one dictionary. */
-const MAX_ENTRIES = 2 ** 16;
+/** The memory of a parsed object or array, which a call keeps while it waits. */
+const OBJECT_BYTES = 48;
 /** A schema may report an issue for each value, and some hundred bytes for each issue. */
 const MAX_CHECKED_VALUES = 2 ** 18;
 /** A longer input is parsed in one turn of the event loop, and used in another. */
@@ -72,15 +72,26 @@ export async function callMachine(exchange: ApiExchange): Promise<OutgoingRespon
   const input = await readInput(exchange, isTyped);
   if (machine.hasSchema?.(call) === true) requireCheckable(input);
   const write = isTyped ? typedJson : exactJson;
-  let value: unknown;
+  const ask = (given: typeof options) => machine.call(call, input, given, exchange.principal.name);
+  const respond = (value: unknown) => resultResponse(named, value, write);
   try {
-    value = await machine.call(call, input, options, exchange.principal.name);
+    if (!isCommand)
+      return await answerInRoom(exchange, (signal) => ask({ ...options, signal }), respond);
+    const value = await ask(options);
+    return await exchange.parts.gateway.intake.take(() => respond(value));
   } catch (error) {
     if (!(error instanceof CoxswainError)) return thrownResponse(named, error, write);
     if (error.code !== 'ERR_COMMAND_ENCODING' || error.outcome !== 'unknown') throw error;
     return notJsonResponse(named, error.message.replace(REASON_START, ''));
   }
-  const isProposed = isCommand && machine.handWritten !== undefined;
+}
+
+function resultResponse(
+  named: NamedCall,
+  value: unknown,
+  write: typeof typedJson,
+): OutgoingResponse {
+  const isProposed = named.isCommand && named.machine.handWritten !== undefined;
   const { result, ...position } = isProposed ? (value as Proposed<unknown>) : { result: value };
   try {
     const fields = Object.entries(position).map(([name, number]) => `"${name}":${number}`);
@@ -157,24 +168,21 @@ async function readInput(exchange: ApiExchange, isTyped: boolean): Promise<unkno
     const message = "the input of a call is JSON; send it with 'content-type: application/json'";
     throw new HttpError(415, 'ERR_INVALID_OPTION', message);
   }
-  if (body.length <= QUICK_BYTES) return parseInput(bodyText(body), isTyped);
-  return exchange.reservation.inTurn(async () => {
+  const { reservation } = exchange;
+  if (body.length <= QUICK_BYTES) {
     const text = bodyText(body);
-    requireSmall(text);
+    reservation.add(OBJECT_BYTES * (text.match(/[[{]/g)?.length ?? 0));
+    return parseInput(text, isTyped);
+  }
+  return reservation.inTurn(async () => {
+    const text = bodyText(body);
+    const size = sizeOfJson(Buffer.from(text));
+    requireSmall({ ...size, values: 0 });
+    reservation.add(OBJECT_BYTES * size.objects);
     const input = parseInput(text, isTyped);
     await nextTurn(systemClock);
     return input;
   });
-}
-
-function requireSmall(text: string): void {
-  const { entries, objects } = sizeOfJson(Buffer.from(text));
-  if (objects <= MAX_OBJECTS && entries <= MAX_ENTRIES) return;
-  const what =
-    objects > MAX_OBJECTS
-      ? `${MAX_OBJECTS} objects and arrays`
-      : `${MAX_ENTRIES} entries of dictionaries; send a list of pairs, or split the call`;
-  throw new HttpError(413, 'ERR_COMMAND_TOO_LARGE', `the input has more than ${what}`);
 }
 
 function requireCheckable(input: unknown): void {

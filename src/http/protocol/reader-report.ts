@@ -50,7 +50,7 @@ export function isReaderReport(value: unknown): value is ReaderReport {
   const { missingCount = 0, missingKeys = [] } = value;
   return (
     isText(id, 64) &&
-    isText(namespace, 1024) &&
+    isText(namespace, 1400) &&
     isText(name, MAX_READER_NAME) &&
     isText(source, 16) &&
     isCount(revision) &&

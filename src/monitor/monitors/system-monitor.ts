@@ -2,7 +2,7 @@
 import { statfs } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
 import type { Clock } from '../../contracts/index.ts';
-import { containerMemory, systemClock } from '../../host/index.ts';
+import { containerMemory, residentBytes, systemClock } from '../../host/index.ts';
 import { checkOptions, type Rules, TEXT, withMethods } from '../../lib/check-arguments.ts';
 import type { Reading, Readings } from '../alerts/alert-rule.ts';
 import { Lookback } from '../lookback.ts';
@@ -24,7 +24,10 @@ export interface SystemMonitorOptions {
 export interface SystemMetrics {
   /** CPU time of the process; 1 is one core. */
   readonly cpu_usage: number | undefined;
-  /** Resident memory as a fraction of the container's limit, or else of the machine's memory. */
+  /**
+   * Resident memory as a fraction of the container's limit, or else of the machine's memory. It is
+   * NaN while the process has no free file descriptor.
+   */
   readonly memory_usage: number;
   /** The used fraction of the disk, from 0 to 1. */
   readonly disk_usage: number | undefined;
@@ -74,7 +77,7 @@ export class SystemMonitor implements MetricSource, Readings {
     const now = this.#readTotals();
     const before = this.#totals.add(now, nowMs);
     const passedMs = nowMs - (before?.atMs ?? nowMs);
-    const memory = { memory_usage: process.memoryUsage.rss() / containerMemory() };
+    const memory = { memory_usage: residentBytes() / containerMemory() };
     const disk = { disk_usage: this.#diskUsage };
     if (before === undefined || passedMs === 0) {
       const rates = {
@@ -107,7 +110,9 @@ export class SystemMonitor implements MetricSource, Readings {
 
   #parts(): readonly MonitorPart[] {
     const labels = memberLabels(this.#node);
-    return [{ of: labels['member'], labels, values: { ...this.metrics() } }];
+    const metrics = this.metrics();
+    const values = { ...metrics, memory_usage: metrics.memory_usage || undefined };
+    return [{ of: labels['member'], labels, values }];
   }
 
   #readTotals(): UsageTotals {
