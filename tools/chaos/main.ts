@@ -10,6 +10,7 @@ import { compareLogs } from './logs.ts';
 import { consistencyOf } from './messages.ts';
 import { isIsolated, runIsolated } from './namespaces.ts';
 import { type Options, readOptions, usage } from './options.ts';
+import { overloadDrill } from './overload/overload-drill.ts';
 import { registersTrial } from './registers-trial.ts';
 import { playRound } from './rounds.ts';
 import { playShared } from './shared-run.ts';
@@ -27,6 +28,7 @@ async function main(): Promise<number> {
   }
   endWithParent();
   if (options.isDeployment) process.exit(await drill(options));
+  if (options.isOverload) process.exit(await overloadDrill(options.families));
   if (options.hasNamespaces && !isIsolated()) return runIsolated();
   const figures = new Figures();
   if (options.isShared) return runShared(figures, options);

@@ -4,6 +4,7 @@ import { UsageError, wholeNumber } from '../sim/command.ts';
 import { deploymentFaults } from './deployment/faults.ts';
 import { faults } from './faults.ts';
 import { type Canary, canaries } from './messages.ts';
+import { BURSTS } from './overload/bursts.ts';
 import { sharedFaults } from './shared-site.ts';
 
 export const usage = `npm run chaos -- OPTIONS
@@ -19,6 +20,10 @@ export const usage = `npm run chaos -- OPTIONS
   --deployment      the example of a deployment behind nginx, with one round for each fault. It
                     needs a build, and takes only --seed and --faults, which are among these:
                     ${Object.keys(deploymentFaults).join(', ')}
+  --overload        three members with a heap of 256 MiB and 1,024 files get each burst of a greedy
+                    caller, beside a quiet one. It needs a build, openssl and prlimit, and takes
+                    only --faults, which are among these:
+                    ${BURSTS.join(', ')}
   --leases          the members have read leases, and all reads use them; not with --shared
   --canary NAME     plants a bug that must be found: ${canaries.join(', ')}`;
 
@@ -32,6 +37,7 @@ const options = {
   namespaces: { type: 'boolean' },
   shared: { type: 'boolean' },
   deployment: { type: 'boolean' },
+  overload: { type: 'boolean' },
   leases: { type: 'boolean' },
   help: { type: 'boolean' },
 } as const;
@@ -48,6 +54,7 @@ export interface Options {
   readonly hasNamespaces: boolean;
   readonly isShared: boolean;
   readonly isDeployment: boolean;
+  readonly isOverload: boolean;
   readonly hasLeases: boolean;
 }
 
@@ -62,14 +69,17 @@ export function readOptions(): Options | undefined {
   const isDeployment = values.deployment === true;
   const stray = Object.keys(values).find((name) => !DEPLOYMENT_OPTIONS.includes(name));
   if (isDeployment && stray) throw new UsageError(`--deployment excludes --${stray}`);
-  const [fewest, known] = isShared
-    ? [1, sharedFaults]
-    : [2, isDeployment ? deploymentFaults : faults];
+  const isOverload = values.overload === true;
+  const other = Object.keys(values).find((name) => name !== 'overload' && name !== 'faults');
+  if (isOverload && other) throw new UsageError(`--overload excludes --${other}`);
+  const fewest = isShared ? 1 : 2;
+  const table = isShared ? sharedFaults : isDeployment ? deploymentFaults : faults;
+  const known = isOverload ? BURSTS : Object.keys(table);
   if (members < fewest || members > 7) {
     throw new UsageError(`--members is ${members}; accepted: ${fewest} to 7`);
   }
-  const families = values.faults?.split(',') ?? Object.keys(known);
-  const stranger = families.find((family) => !(family in known));
+  const families = values.faults?.split(',') ?? known;
+  const stranger = families.find((family) => !known.includes(family));
   if (stranger !== undefined) throw new UsageError(`there is no fault '${stranger}'`);
   const canary = canaries.find((name) => name === values.canary);
   if (values.canary !== undefined && canary === undefined) {
@@ -94,6 +104,7 @@ export function readOptions(): Options | undefined {
     hasNamespaces,
     isShared,
     isDeployment,
+    isOverload,
     hasLeases,
   };
 }

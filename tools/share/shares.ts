@@ -8,6 +8,7 @@ export const SHARES = 8;
 export const SECONDS: Readonly<Record<string, number>> = {
   'test/chaos/chaos.long.test.ts': 80,
   'test/chaos/healing.long.test.ts': 100,
+  'test/chaos/overload.long.test.ts': 30,
   'test/chaos/soak.long.test.ts': 80,
   'test/cluster/member-changes.long.test.ts': 25,
   'test/databases/failover.long.test.ts': 25,
