@@ -28,6 +28,7 @@ export const transfers: Bench = {
         'a transfer checks a balance, changes two of 10,000 accounts, and adds a row of history',
         'with constraints: a function checks each account, and an invariant checks their total',
         'with constraints, the target at 64 in flight is a ratio of at most 1.25',
+        'with an idempotency key on each call, that target is a ratio of at most 1.43',
         'in two groups: half of the callers start one turn of the event loop later',
         "CPU µs is the CPU time of a system's servers and client for one transfer",
         ...missing.map((name) => `${name} is left out, because it is not installed`),
@@ -38,8 +39,10 @@ export const transfers: Bench = {
 };
 
 function ownBanks({ options }: BenchContext): readonly TransferSystem[] {
-  return buildsOf(options).flatMap(({ name, nodeFlags }) => [
+  return buildsOf(options).flatMap(({ name, nodeFlags }, at) => [
     coxswainBank(name, 'plain', { nodeFlags }),
     coxswainBank(`${name}, with constraints`, 'constraints', { nodeFlags }),
+    // The build to compare with may have no idempotency keys.
+    ...(at === 0 ? [coxswainBank(`${name}, with idempotency keys`, 'keys', { nodeFlags })] : []),
   ]);
 }

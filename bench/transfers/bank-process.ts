@@ -1,4 +1,5 @@
 // A member or the worker of a cluster with the bank: bank-process.ts MODE OPTIONS-AS-JSON
+import { randomUUID } from 'node:crypto';
 import { openCluster } from 'coxswain/cluster';
 import { type BankMode, bankOf, TOKEN } from './bank.ts';
 import { serveTransfers } from './serve-transfers.ts';
@@ -9,6 +10,7 @@ const cluster = await openCluster({ ...(JSON.parse(options) as object), token: T
 const { bank } = cluster.machines;
 await cluster.ready();
 await serveTransfers({
-  transfer: (transfer) => bank.transfer(transfer),
+  transfer: (transfer) =>
+    bank.transfer(transfer, mode === 'keys' ? { idempotencyKey: randomUUID() } : undefined),
   count: () => bank.count(),
 });

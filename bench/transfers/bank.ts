@@ -30,7 +30,7 @@ const invariants: Invariants<Balances> = {
     0,
 };
 
-export type BankMode = 'constraints' | 'plain';
+export type BankMode = 'constraints' | 'keys' | 'plain';
 
 export function bankOf(mode: BankMode) {
   return defineMachine({

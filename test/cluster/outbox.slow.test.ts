@@ -77,7 +77,8 @@ test('delays double up to their limit, and then failed gets the last error', asy
   }
   const error = { name: 'Error', message: 'no route', code: 'EHOST' };
   expect(await ends()).toEqual([['failed', 1, error]]);
-  expect(said(/consumer of 'charge'.*has thrown.*no route/)).toHaveLength(1);
+  expect(said(/consumer of 'charge'.*has thrown.*Error EHOST/)).toHaveLength(1);
+  expect(said(/no route/)).toEqual([]);
 });
 
 test('a FinalError fails at once, and a done that throws is logged', async () => {
@@ -311,7 +312,8 @@ test('an error that is returned, has no message, or cannot be read fails its att
     'no IPv4, no IPv6',
     'the handler threw what cannot be read',
   ]);
-  expect(said(/has thrown.*: only text/)).toHaveLength(1);
+  expect(said(/has thrown/)).toHaveLength(1);
+  expect(said(/has thrown.*only text/)).toEqual([]);
 });
 
 test('pending messages whose name a release has removed are reported', async () => {

@@ -67,12 +67,18 @@ function soundHistory() {
   history.final = { states: new Map([['a', state]]), version: 1 };
   history.archivedOrders = [{ id: 'o', counts: [0, 1] }];
   history.restores.push({ source: 'backups', result: state, nextIndex: 8 });
+  const times = { timeMs: 1000, trueMs: 1000, dateMs: 9000, closedMs: [9000] };
+  const bill = { key: 'r', cents: 1, id: 'b', ...times, doneCount: 1, isCancelled: false };
+  history.billing.final = { bills: [bill], wallMs: 60_000 };
+  history.billing.answers.push({ key: 'r', cents: 1, ...span(20_000), answer: 'b' });
   return history;
 }
 
 const set = Object.assign;
 const shopOf = (history) => history.finalState.shop;
 const orderOf = (history) => shopOf(history).orders[0];
+const billOf = (history) => history.billing.final.bills[0];
+const answerOf = (history) => history.billing.answers[0];
 const withKeys = (history, ...keys) => ({ ...history.finalState, keys });
 const restore = (history, result) => set(history.restores[0], { result });
 
@@ -317,6 +323,21 @@ const CASES: [string, Change, Change?][] = [
     (h) => set(prefer(h).rest[1], { leader: 'c' }),
     (h) => h.events.push({ kind: 'transfer-to', atMs: 0 }),
   ],
+  [
+    'key-runs-once (twice)',
+    (h) => h.billing.final.bills.push({ ...billOf(h), id: 'c', timeMs: 25_999 }),
+    (h) => h.billing.final.bills[1].timeMs++,
+  ],
+  ['repeat-result (of another call)', (h) => set(answerOf(h), { cents: 2 })],
+  ['repeat-result (refused)', (h) => set(answerOf(h), { answer: 'ERR_INVALID_INPUT' })],
+  ['repeat-result (lost without a purge)', (h) => set(answerOf(h), { answer: 'ERR_RESULT_LOST' })],
+  ['repeat-result (after a purge)', (h) => h.purges.push(purge(span(5000)))],
+  ['date-timer (early)', (h) => set(billOf(h), { closedMs: [8999] })],
+  ['date-timer (twice)', (h) => set(billOf(h), { closedMs: [9000, 9000] })],
+  ['date-timer (never)', (h) => set(billOf(h), { closedMs: [] })],
+  ['chosen-message (another ID)', (h) => h.billing.wrongIds.push('x')],
+  ['chosen-message (cancelled)', (h) => set(billOf(h), { isCancelled: true })],
+  ['chosen-message (not once)', (h) => set(billOf(h), { doneCount: 0 })],
   ['no-stray-error (TypeError)', (h) => h.errors.push(failure('TypeError'))],
 ];
 

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import {
   BY_PROFILE_ONLY,
   FEATURES,
+  FIRST_FRESH_SEED,
   type Plan,
   VARIANTS,
 } from '../../tools/sim/swarm/plans/plan.ts';
@@ -28,7 +29,7 @@ const large: Plan = {
 const eventOf = (plan: Plan, kind: string) => plan.events.find((event) => event.kind === kind);
 
 test('plans have every feature and every kind of event, but none in every plan', () => {
-  const plans = Array.from({ length: 40 }, (_, seed) => drawPlan(seed, 'long'));
+  const plans = Array.from({ length: 40 }, (_, at) => drawPlan(FIRST_FRESH_SEED + at, 'long'));
   expect(eventOf(drawPlan(0, 'replacements'), 'replace-member')).toBeDefined();
   expect(eventOf(drawPlan(0, 'links'), 'narrow-links')).toBeDefined();
   expect(drawPlan(0, 'regions').features).toContain('preferred-leaders');

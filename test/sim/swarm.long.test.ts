@@ -32,6 +32,12 @@ test.each([
   expect(history.excuses).toContain(excuse);
 });
 
+test.each([0, 1, 2])('the profile billing keeps all promises with seed %i', async (seed) => {
+  const { history, violations } = await simulateSwarm(drawPlan(seed, 'billing'));
+  expect(violations).toEqual([]);
+  expect(history.billing.answers.length).toBeGreaterThan(history.billing.final.bills.length);
+});
+
 test('a power cut can undo a move, and the next start sets the whole store aside', async () => {
   const names = ['segments/1.seg', 'snapshots/1.snapshot', 'vote'];
   const image = new Map(names.map((name) => [`${DATA}/${name}`, Buffer.from(name)]));

@@ -4,7 +4,7 @@ import { type BackupStore, isUrl } from '../../backups/index.ts';
 import { msgpack } from '../../formats/index.ts';
 import { checkInteger, checkObject, checkText } from '../../host/index.ts';
 import { checkGuards, checkKnown } from '../../lib/check-arguments.ts';
-import { invalidArgument } from '../../lib/error-helpers.ts';
+import { invalidArgument, messageOf } from '../../lib/error-helpers.ts';
 import { appliedAt } from '../../node/index.ts';
 import { type DumpedEntry, dumped } from '../dump.ts';
 import { archiveAt, isStore } from '../folder.ts';
@@ -33,7 +33,7 @@ export interface RestorePreview {
   readonly passedOver?: readonly string[];
   /**
    * How many messages consumers got after the target, as far as the archive shows. Their effects
-   * remain. Only `previewRestore` counts them.
+   * remain. Undefined if the count has failed, which `passedOver` then says.
    */
   readonly messagesHandedOut?: number;
 }
@@ -64,10 +64,7 @@ export async function previewWithProgress(
   const archive = await openTarget(folder, target, onFetched);
   if (archive === undefined) throw noArchive('a preview', folder);
   try {
-    const cut = await archive.cutAt(target);
-    const preview = await previewOf(archive, cut);
-    const messagesHandedOut = await countHandedOut(archive, cut);
-    return { ...preview, messagesHandedOut, passedOver: archive.passedOver };
+    return await previewOf(archive, await archive.cutAt(target));
   } finally {
     await archive.release();
   }
@@ -102,14 +99,22 @@ export async function previewOf(archive: Archive, cut: ArchiveCut): Promise<Rest
   });
   // The target may be just before a gap or a damaged file.
   const [next] = await entries.tryRead(index + 1, index + 2);
+  const purgedAt = await findPurge(archive, index);
+  // What lies after the target must not keep anybody from restoring.
+  const [count] = await Promise.allSettled([countHandedOut(archive, cut)]);
+  const failures = count.status === 'rejected' ? [count.reason] : [];
   return {
     backup: { path: backup.path, index: backup.snapshot.index },
     logFiles: entries.countFiles(backup.snapshot.index + 1, index),
     last: { index, atMs },
     next: next && dumped(next, msgpack()),
     archivedUpTo: entries.last,
-    purgedAt: await findPurge(archive, index),
-    passedOver: archive.passedOver,
+    purgedAt,
+    ...(count.status === 'fulfilled' && { messagesHandedOut: count.value }),
+    passedOver: [
+      ...archive.passedOver,
+      ...failures.map((error) => `the count of later messages: ${messageOf(error)}`),
+    ],
   };
 }
 

@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineMachine } from 'coxswain';
 import { purge } from 'coxswain/cluster';
-import { convert, dump, previewRestore, verify } from 'coxswain/maintenance';
+import { convert, dump, previewRestore, recover, verify } from 'coxswain/maintenance';
 import { alertRules, nodeReadings } from 'coxswain/monitor';
 import { ManualClock } from 'coxswain/testkit';
 import { expect, onTestFinished, test } from 'vitest';
@@ -261,7 +261,7 @@ test('context.index repeats after no restore, even in a timer that is due at onc
   expect(second.timer).toBeGreaterThan(first.last);
 });
 
-test('a preview counts the messages that are running too', async () => {
+test('a preview and a restore count the messages that are running too', async () => {
   const code = { wallet: defineMachine(NOTES) };
   const { call, member, nextIndex, store } = await archiving({ code });
   let finish = () => undefined;
@@ -274,8 +274,10 @@ test('a preview counts the messages that are running too', async () => {
   const until = nextIndex();
   for (const id of ['one', 'two', 'running']) await call('send', id);
   const { messagesHandedOut } = await previewRestore(store.folder(), { until });
+  const target = { cluster: 'new', id: 'n', address: '127.0.0.1:1', until };
+  const real = await recover(store.folder(), tempFolder(), target);
   finish();
-  expect(messagesHandedOut).toBe(3);
+  expect([messagesHandedOut, real.restored.messagesHandedOut]).toEqual([3, 3]);
 });
 
 test('verify and dump read an archive whose newest backup is damaged', async () => {

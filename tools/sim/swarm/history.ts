@@ -1,5 +1,6 @@
 // What a run has observed, as plain data. The checks in `checks` read nothing else. All times are
 // the true simulated time in ms, whatever a host's clock shows.
+import type { BillingHistory } from './application/billing.ts';
 import type { ShopContents } from './application/shop.ts';
 import type { Fault, Kind, Plan, PlannedEvent } from './plans/plan.ts';
 
@@ -195,6 +196,7 @@ export class History {
   readonly excuses: Set<string> = new Set();
   readonly calls: Call[] = [];
   readonly additions: Addition[] = [];
+  readonly billing: BillingHistory = { answers: [], wrongIds: [] };
   readonly turns: Turn[] = [];
   readonly jobAttempts: JobAttempt[] = [];
   /** The calls of `once` that have resolved. */

@@ -8,7 +8,10 @@ import {
   callOutbox,
   type Exchange,
   type ExchangeReply,
+  errorIn,
   type HandedMessage,
+  type MessageError,
+  replyToError,
 } from '../../index.ts';
 import type { ConsumeHandler, ConsumeOptions } from './consume-options.ts';
 import type { ConsumerGroup, ConsumerGroupParts, GroupMember } from './consumer-group.ts';
@@ -275,7 +278,8 @@ export class Consumer implements GroupMember {
     this.#wakeup.wake();
     if (how === 'done' || this.#over.signal.aborted) return;
     const { group } = this.#parts;
-    group.tell('warn', how, `has a handler for ${id} that ${WHAT_FOLLOWS[how]}`, error);
+    const shown = how === 'threw' || how === 'final' ? withoutText(error) : error;
+    group.tell('warn', how, `has a handler for ${id} that ${WHAT_FOLLOWS[how]}`, shown);
   };
 
   #warnIfSlow(): void {
@@ -285,6 +289,17 @@ export class Consumer implements GroupMember {
     const what = `has a handler for ${id} that has run for ${seconds} s. timeoutMs would end it`;
     this.#parts.group.tell('warn', 'slow', what);
   }
+}
+
+/** A handler's error may quote the input, and no purge reaches the log output. */
+function withoutText(thrown: unknown): Error {
+  const { code, message, name } = errorIn(replyToError(thrown, false)) as MessageError;
+  const text = `${[name, code].join(' ').trim()} (coxswain machine messages shows its text)`;
+  const { stack } = Object(thrown);
+  // The text may have lines that look like frames.
+  const at = typeof stack === 'string' ? stack.indexOf(message) : -1;
+  const frames = at < 0 ? null : stack.slice(at + message.length).match(/^ {4}at .*/gm);
+  return Object.assign(new Error(text), { stack: [text, ...(frames ?? [])].join('\n') });
 }
 
 function cancellation(): CoxswainError {

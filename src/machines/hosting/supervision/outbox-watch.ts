@@ -54,7 +54,10 @@ export class OutboxWatch {
     }
     if (stats.isUndeclared && pending + running > 0) {
       const what = `messages ${which} are waiting, but its outbox no longer has that name`;
-      return tell('undeclared', `${what}: ${pending + running}. Release a version that has it`);
+      const advice =
+        'They block the later messages with their keys. Release a version that has that name, or ' +
+        `cancel them: coxswain machine messages ${machine} lists them`;
+      return tell('undeclared', `${what}: ${pending + running}. ${advice}`);
     }
     if (!this.#isUnconsumed(stats)) return;
     const advice = `${pending + running} are waiting. Call cluster.consume in some process`;

@@ -3,6 +3,7 @@ import type { Cluster, OwnMachines } from '../../../../src/cluster/index.ts';
 import { Random } from '../../../../src/testkit/simulator/plan/random.ts';
 import type { State } from '../history.ts';
 import type { HostProcess } from '../world/host-process.ts';
+import { defineBilling } from './billing.ts';
 import { defineShop, defineVersions, type ShopCalls, type ShopContents } from './shop.ts';
 
 interface Machines {
@@ -34,6 +35,7 @@ export function machinesOf(process: HostProcess): OwnMachines {
   return {
     ...(world.has('machine') && { shop: defineShop(parts) }),
     ...(world.has('second-machine') && { tally: defineVersions(TALLY, build, () => undefined) }),
+    ...(world.has('billing') && { billing: defineBilling(process) }),
     ...(world.has('hand-written') && { counter: () => counterOf(process) }),
   };
 }

@@ -14,6 +14,7 @@ import {
 } from '../history.ts';
 import type { Environment } from '../world/environment.ts';
 import type { HostProcess } from '../world/host-process.ts';
+import { callBilling, consumeInvoices } from './billing.ts';
 import { callsOf } from './machines.ts';
 import { REFUSAL, type ShopCalls } from './shop.ts';
 import { WritingJobs } from './writing-jobs.ts';
@@ -75,6 +76,10 @@ export class Workload {
       void this.#repeat(6, () => jobs.runOnce());
     }
     if (world.has('outbox')) this.#consume();
+    if (world.has('billing')) {
+      consumeInvoices(this.#process);
+      void this.#repeat(1, () => callBilling(this.#process));
+    }
     if (world.has('read-leases')) void this.#rush(shop);
   }
 

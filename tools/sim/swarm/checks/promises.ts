@@ -2,6 +2,7 @@
 import type { History } from '../history.ts';
 import * as availability from './availability.ts';
 import * as background from './background-work.ts';
+import * as billing from './billing.ts';
 import type { Check } from './check.ts';
 import * as data from './data.ts';
 import * as jobs from './jobs.ts';
@@ -50,6 +51,10 @@ export const PROMISES: Readonly<Record<string, Check>> = {
   'slow-is-not-dead': leadership.slowIsNotDead,
   'congested-step-aside': leadership.congestedStepAside,
   'leader-stays-near': leadership.leaderStaysNear,
+  'key-runs-once': billing.keyRunsOnce,
+  'repeat-result': billing.repeatGetsResult,
+  'date-timer': billing.datesAreKept,
+  'chosen-message': billing.messagesFollowCommands,
   'no-stray-error': ({ errors }) => errors.map(({ code, message }) => [code, message]),
 };
 

@@ -1,6 +1,7 @@
 // After the storm: gives the cluster time to recover and to finish its work, and reads its state.
 // Each wait ends as soon as it can, so only a failing seed pays for the limits.
 import { parseMarkerName } from '../../../../src/backups/owner-marker.ts';
+import { finishBilling } from '../application/billing.ts';
 import { callsOf, readState } from '../application/machines.ts';
 import type { Order } from '../application/shop.ts';
 import { readJobWrites } from '../application/writing-jobs.ts';
@@ -43,6 +44,7 @@ export async function playCalm(world: World, sampler: Sampler): Promise<void> {
   await outliveBackups(world);
   world.idleness++;
   await finishWork(world);
+  if (world.has('billing')) await finishBilling(world);
   const tallyVersion = () =>
     world.leader?.process?.backend?.member.machine.find('tally')?.version ?? 0;
   const hasTally = world.has('second-machine');

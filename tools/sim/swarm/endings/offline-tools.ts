@@ -87,9 +87,9 @@ export async function problemsOn(image: Image): Promise<string[]> {
 }
 
 async function startRecovered(old: World, image: Image): Promise<Recovered> {
-  const features = (['machine', 'index', 'second-machine', 'hand-written'] as const).filter(
-    (each) => old.has(each),
-  );
+  const features = (
+    ['machine', 'index', 'second-machine', 'hand-written', 'billing'] as const
+  ).filter((each) => old.has(each));
   const world = new World(
     { ...old.plan, size: 1, features, events: [] },
     { machinesOf, start() {} },

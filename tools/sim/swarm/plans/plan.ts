@@ -35,6 +35,7 @@ export const FEATURES = [
   'writes-after-restore',
   'preferred-leaders',
   'read-leases',
+  'billing',
 ] as const;
 
 const PLAIN = [''] as const;
@@ -134,6 +135,11 @@ export const BY_PROFILE_ONLY: readonly (Feature | Kind)[] = [
   'preferred-leaders',
   'read-leases',
 ];
+
+/** Tests and mutants rely on the plans of smaller seeds. A search begins far above this one. */
+export const FIRST_FRESH_SEED = 1e9;
+/** Only the seeds from there on draw these. */
+export const FRESH_ONLY: readonly Feature[] = ['billing'];
 
 /** The members that the feature `preferred-leaders` names. */
 export const PREFERRED: readonly string[] = ['a', 'b'];

@@ -8,6 +8,8 @@ import {
   BY_PROFILE_ONLY,
   FEATURES,
   type Feature,
+  FIRST_FRESH_SEED,
+  FRESH_ONLY,
   type Kind,
   LOW_SPACE,
   type Plan,
@@ -255,6 +257,14 @@ const CHOICES = {
     durationsMs: [8000, 30_000, 30_000, 30_000],
     stormMs: 6000,
   },
+  billing: {
+    ...NARROW,
+    sizes: [1, 3, 3, 3],
+    always: ['billing'],
+    often: ['latency', 'workers', 'frequent-snapshots', 'snapshot-parts'],
+    kinds: ['crash', 'restart', 'freeze', 'isolate', 'lost-disk', 'clock-step', 'release', 'purge'],
+    kindCount: [3, 5],
+  },
 } satisfies Record<string, Choices>;
 
 export type Profile = keyof typeof CHOICES | 'gray';
@@ -266,6 +276,7 @@ export const BY_NAME_ONLY: readonly Profile[] = [
   'regions',
   'leases',
   'congestion',
+  'billing',
 ];
 /** Another profile here would change the profile of most seeds. */
 const IN_TURN = PROFILES.filter((profile) => !BY_NAME_ONLY.includes(profile));
@@ -289,6 +300,7 @@ export function drawPlan(seed: number, profile: Profile): Plan {
     (each) =>
       always.includes(each) ||
       ((!BY_PROFILE_ONLY.includes(each) || often.includes(each)) &&
+        (!FRESH_ONLY.includes(each) || seed >= FIRST_FRESH_SEED) &&
         new Random(seed, `${profile} ${each}`).chance(often.includes(each) ? 0.5 : otherShare)),
   );
   const events = drawEvents(choices, random);
