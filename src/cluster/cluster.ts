@@ -123,7 +123,9 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
   readonly machines: {
     readonly [N in keyof M]: M[N] extends () => infer H
       ? HandWrittenCalls<Awaited<H>>
-      : CallsOf<M[N]>;
+      : M[N] extends null
+        ? undefined
+        : CallsOf<M[N]>;
   };
 
   /**

@@ -1,13 +1,14 @@
 // What a member answers over HTTP: probes, metrics, the inspector, clients and other sites.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { NodeHandler } from '../carriers/index.ts';
-import type { Logger } from '../contracts/index.ts';
+import type { Clock, Logger } from '../contracts/index.ts';
 import { systemClock } from '../host/index.ts';
 import { originForm } from '../http/common/index.ts';
 import type { ApiHandler } from '../http/index.ts';
 import {
   type Authenticator,
   CallIntake,
+  isApiRequest,
   refuseUnready,
   refuseUnreadyUpgrade,
 } from '../http/internal.ts';
@@ -40,11 +41,15 @@ export interface EndpointsParts {
   readonly lives?: MetricSource;
   readonly tokens: Pick<Authenticator, 'bearerOf' | 'close' | 'explainRefusal' | 'prepare'>;
   readonly isMember: boolean;
+  /** With a clock, a request waits a little for a member that is starting. */
+  readonly clock?: Pick<Clock, 'after'>;
   readonly inspected?: Pick<InspectorOptions, 'edit' | 'keys' | 'showValues'>;
   readonly machines?: MemberInspectorOptions['machines'];
   readonly leaderSample?: MemberInspectorOptions['leaderSample'];
 }
 
+/** An election takes about this long, and a balancer should soon turn to another member. */
+const START_WAIT_MS = 2000;
 const PLAIN_TEXT = 'text/plain; charset=utf-8';
 const OF_ALL = '/live, /ready, /metrics';
 const OF_MEMBER = `${OF_ALL}, /v1/, /inspector/`;
@@ -58,6 +63,8 @@ export class Endpoints {
   /** Undefined until the member is prepared for writes. */
   #api: ApiHandler | undefined;
   #isClosing = false;
+  /** Each answers a request that waits for the start. */
+  readonly #early = new Set<() => void>();
 
   constructor(parts: EndpointsParts) {
     const { node, sites, tokens } = parts;
@@ -114,6 +121,7 @@ export class Endpoints {
     } else if (first === 'inspector') this.#inspector(request, response);
     else if (first === 'sync' && sites !== undefined) sites.carrier.handler(request, response);
     else if (this.#api !== undefined && first === 'v1') this.#api(request, response, next);
+    else if (this.#mayWait(path, request)) this.#waitForStart(request, response, next);
     else if (this.#parts.isMember && refuseUnready(request, response, this.#step())) return;
     else if (next !== undefined) next();
     else
@@ -144,14 +152,33 @@ export class Endpoints {
   serveClients(api: ApiHandler): void {
     this.#api = api;
     if (this.#isClosing) api.close();
+    for (const answer of this.#early) answer();
   }
 
   /** Ends the event streams of inspector pages and watches, and sends clients elsewhere. */
   closeStreams(): void {
     this.#isClosing = true;
     this.#api?.close();
+    for (const answer of this.#early) answer();
     this.#parts.tokens.close();
     void this.#inspector.close();
+  }
+
+  /** A worker does not wait, because it knows the other members. */
+  #mayWait(path: string, request: IncomingMessage): boolean {
+    const isStarting = this.#parts.clock && !this.#isClosing && this.#step() === undefined;
+    return isStarting === true && path !== '/v1/calls' && isApiRequest(request);
+  }
+
+  #waitForStart(...[request, response, next]: Parameters<NodeHandler>): void {
+    const answer = () => {
+      this.#early.delete(answer);
+      cancel?.();
+      if (this.#api === undefined) refuseUnready(request, response, this.#step());
+      else this.#api(request, response, next);
+    };
+    const cancel = this.#parts.clock?.after(START_WAIT_MS, answer);
+    this.#early.add(answer);
   }
 
   /** Unlike the other reasons for not being ready, this one names no member or address. */

@@ -19,7 +19,7 @@ import type { AccessToken } from './access/tokens.ts';
 import { parseHttpUrl } from './common/index.ts';
 import type { ScanChannel, SiteNames } from './protocol/index.ts';
 import type { ServedReaders } from './readers/reader-table.ts';
-import type { ServedMachines } from './served-machines.ts';
+import type { ServedMachines, ServedRelease } from './served-machines.ts';
 
 /** The methods of a `RaftNode` that the handler calls. */
 export type ServedNode = Pick<
@@ -95,6 +95,7 @@ export interface MemberHandlerOptions extends ApiHandlerOptions {
   readonly authenticator?: Authenticator | undefined;
   readonly readers?: ServedReaders | undefined;
   readonly engine?: SyncEngine | undefined;
+  readonly release?: ServedRelease | undefined;
   readonly lineage?: Lineage | undefined;
   /** Workers need these names to decide where a job runs. */
   readonly sites?: SiteNames | undefined;
@@ -122,6 +123,7 @@ const RULES: Rules = {
   authenticator: ANYTHING,
   readers: ANYTHING,
   engine: ANYTHING,
+  release: ANYTHING,
   lineage: ANYTHING,
   sites: ANYTHING,
   machines: ANYTHING,

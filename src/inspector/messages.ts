@@ -71,6 +71,7 @@ export interface UpgradeSample {
   readonly machine: string;
   readonly version: number;
   readonly lacking: readonly string[];
+  readonly isHeld?: true;
 }
 
 export interface TermSpan {

@@ -1,3 +1,4 @@
+export type { WaitingVersion } from '../machines/abilities/index.ts';
 export type { ProgressMode, Role } from '../raft/index.ts';
 export { AnswerCopier } from './machine/answer-copier.ts';
 export { AppliedPoint, appliedAt } from './machine/applied-point.ts';

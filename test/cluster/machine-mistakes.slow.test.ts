@@ -62,7 +62,7 @@ test('a snapshot follows the commands of a hand-written machine, without a close
 });
 
 test.each([
-  ['lacks the machine', {}, /'shop', but the option machines lacks it/],
+  ['misspells the machine', { shpo: One }, /lacks the stored machine 'shop'/],
   [
     'has none of its commands',
     { shop: shopOf({ note: () => 1 }, { state: () => ({ notes: [] }) }) },

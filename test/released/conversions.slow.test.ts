@@ -70,6 +70,25 @@ describe('logged commands', () => {
     },
   );
 
+  test('need their machine until the conversion, which a held release defers', async () => {
+    const { start } = await stored();
+    const without = () => start('killed', null);
+    await expect(without()).rejects.toThrow('cannot be left out');
+    const held = await start('killed', tillOf(library), { holdVersions: true });
+    expect(await held.machines.box.cents()).toBe(CENTS);
+    await held.ready();
+    expect(keysVersionOf(held)).toBe(17);
+    await held.close();
+    await expect(without()).rejects.toThrow('cannot be left out');
+    const converting = await start('killed', tillOf(library));
+    await expectConverted(converting);
+    await converting.close();
+    const lacking = await without();
+    await lacking.ready();
+    await lacking.close();
+    expect(await (await start('killed', tillOf(library))).machines.box.cents()).toBe(CENTS);
+  });
+
   test('run through edited functions with replayEditedCommands', async () => {
     const { start } = await stored();
     const edited = tillOf(library, { fee: 2 });

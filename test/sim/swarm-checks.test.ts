@@ -32,6 +32,7 @@ const expiry = (atMs, exists) => ({
   read: span(atMs),
   exists,
 });
+const visit = (visits, atMs) => ({ type: 'visit', visits, ...span(atMs) });
 const purge = (more) => ({ ...span(0), secret: 's', files: [], overdueBackups: [], ...more });
 
 /** A minute in which three members keep every promise. */
@@ -143,6 +144,21 @@ const CASES: [string, Change, Change?][] = [
   ['version-waits (a sound member)', (h) => set(h.samples[9], { activeVersion: 2 })],
   ['version-starts (never)', (h) => h.final.version++],
   ['version-starts (never)', (h) => set(h, { finalTallyVersion: 0 }), (h) => h.finalTallyVersion++],
+  [
+    'version-is-held (started)',
+    (h) => h.rollbackSteps.push({ type: 'held', before: 1, active: 2 }),
+  ],
+  ['machine-can-leave (data lost)', (h) => h.rollbackSteps.push(visit(1, 0), visit(1, 20))],
+  ['machine-can-leave (applied twice)', (h) => h.rollbackSteps.push(visit(2, 0))],
+  [
+    'machine-can-leave (call while removed)',
+    (h) => h.rollbackSteps.push({ type: 'removed', ...span(0, 99) }, visit(1, 20)),
+  ],
+  [
+    'machine-can-leave (removed too early)',
+    (h) => h.rollbackSteps.push({ type: 'removal', wasAllowed: false, isDone: true }),
+  ],
+  ['machine-can-leave (stuck)', (h) => h.rollbackSteps.push({ type: 'stuck', what: 'it answers' })],
   ['purge-reaches-all (a file is left)', (h) => h.purges.push(purge({ files: ['a:/data/x'] }))],
   ['purge-date (a log file is left)', (h) => h.purges.push(purge({ overdueBackups: ['a.log'] }))],
   ['undo (lost)', (h) => h.undos.push({ id: 'n', ...span(1000), ttlMs: 500, outcome: 'lost' })],

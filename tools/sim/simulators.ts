@@ -49,6 +49,7 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
       [15, '--profile', 'regions'],
       [15, '--profile', 'leases'],
       [10, '--profile', 'congestion'],
+      [12, '--profile', 'rollbacks'],
       [20, '--profile', 'elections'],
       [20, '--profile', 'replacements'],
       [26, '--profile', 'gray'],

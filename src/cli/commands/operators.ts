@@ -8,6 +8,7 @@ import type { LockState } from '../../kv/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
 import { NO_LEADER_ADVICE, requestJson, requestLeaderView } from '../request.ts';
+import { describeWait, type MemberStatus } from './release.ts';
 
 type NamedLock = LockState & { readonly name: string };
 type MembersAnswer = Membership & { readonly leader?: string };
@@ -22,10 +23,11 @@ export const status: CliCommand = {
   summary: 'shows the role, the leader and the progress of a member',
   flags: CONNECTION_FLAGS,
   async run(call) {
-    const found = await requestJson<NodeStatus & { readonly revision: number }>(call, 'status');
+    const found = await requestJson<MemberStatus>(call, 'status');
     const { cluster, commit, id, leader = '(none)', revision, role, term } = found;
     const shown = { member: id, cluster, role, leader, term, commit, revision };
-    return call.report(found, table(Object.entries(shown)));
+    const waiting = (found.waitingVersions ?? []).map((each) => ['waiting', describeWait(each)]);
+    return call.report(found, table([...Object.entries(shown), ...waiting]));
   },
 };
 

@@ -7,8 +7,13 @@ import type { Logger } from '../../contracts/index.ts';
 import { jsonFileText } from '../../disk/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { ClusterMachine } from '../../machines/hosting/core/cluster-machine.ts';
+import type { DefinedPart } from '../../machines/hosting/core/defined-part.ts';
 import { Mutex } from '../../machines/hosting/core/mutex.ts';
-import { requireMachines } from '../../machines/hosting/core/require-machine.ts';
+import {
+  lacksVersion,
+  misspelling,
+  requireMachines,
+} from '../../machines/hosting/core/require-machine.ts';
 import type { MachineArchive } from '../../machines/hosting/supervision/dependencies.ts';
 import { deletedTooEarly } from '../../machines/index.ts';
 import {
@@ -25,6 +30,7 @@ interface MachineRecord {
   readonly name: string;
   readonly inForce: number;
   readonly isHandWritten?: true | undefined;
+  readonly isRemoved?: true | undefined;
   readonly code?: CodePrints | undefined;
   /** See `EarlierBuild`. 0.8.0 and earlier releases write no such list, not even an empty one. */
   readonly deletedFields?: readonly string[] | undefined;
@@ -60,7 +66,13 @@ export class MachineFiles implements MachineArchive {
     const files = this.#files;
     const stored = files.hasStore ? await files.readJson(RECORDS, FORMAT, isRecordFile) : undefined;
     this.#records = stored?.machines ?? [];
-    for (const { code: earlier, deletedFields, inForce, isHandWritten, name } of this.#records) {
+    for (const record of this.#records) {
+      const { code: earlier, deletedFields, inForce, isHandWritten, isRemoved, name } = record;
+      const kept = isHandWritten ? undefined : this.#machine.keep(name);
+      if (kept?.isMissing) this.#keepMissing(kept, record);
+      // The log may still have the commands from before the machine's conversion.
+      else if (kept && isRemoved) kept.earlier.isSuperseded = true;
+      if (kept?.isMissing || isRemoved) continue;
       requireMachines(this.#machine.supported, [
         isHandWritten ? [name, inForce, { hasDigest: false }] : [name, inForce],
       ]);
@@ -82,6 +94,7 @@ export class MachineFiles implements MachineArchive {
         if (isMigrationEdited(earlier, later, inForce)) this.#warnOfMigration(name, inForce);
       }
     }
+    this.#checkNames();
   }
 
   /** Records the active machines, with this code. A replay passes through earlier versions. */
@@ -91,7 +104,8 @@ export class MachineFiles implements MachineArchive {
       ...this.#machine.versions.map(([n]) => n),
     ];
     const records = [...new Set(names)].sort().map((name) => {
-      const recorded = this.#records.find((each) => each.name === name)?.inForce ?? 0;
+      const before = this.#records.find((each) => each.name === name);
+      const recorded = before?.inForce ?? 0;
       const inForce = Math.max(
         recorded,
         this.#machine.versions.find(([n]) => n === name)?.[1] ?? 0,
@@ -101,10 +115,14 @@ export class MachineFiles implements MachineArchive {
         undefined;
       const part = this.#machine.definedPart(name);
       // Until the conversion, the record stays that of the code which has run the logged commands.
-      const kept = this.#records.find((each) => each.name === name)?.code;
-      const code = part?.supervised?.isTransactional ? part.code : (kept ?? part?.earlier.code);
+      const kept = before?.code;
+      const own = part?.isMissing ? undefined : part?.code;
+      const code = part?.supervised?.isTransactional
+        ? (own ?? convertedOnly(kept, inForce))
+        : (kept ?? part?.earlier.code);
       const deletedFields = part?.earlier.facts.deletedFields;
-      return { name, inForce, isHandWritten, code, deletedFields };
+      const isRemoved = before?.isRemoved ?? (this.#machine.removed.includes(name) || undefined);
+      return { name, inForce, isHandWritten, isRemoved, code, deletedFields };
     });
     if (JSON.stringify(records) === JSON.stringify(this.#records)) return;
     this.#records = records;
@@ -128,6 +146,24 @@ export class MachineFiles implements MachineArchive {
     await this.#writes.run(() => undefined);
   }
 
+  #keepMissing(part: DefinedPart, { code, deletedFields, inForce, name }: MachineRecord): void {
+    if (code !== undefined && convertedOnly(code, inForce) === undefined) {
+      throw lacksVersion(name, inForce);
+    }
+    part.earlier.learn({ deletedFields, isSuperseded: code !== undefined });
+    if (code !== undefined) part.learnFrom(code, [inForce]);
+  }
+
+  #checkNames(): void {
+    const { release, supported } = this.#machine;
+    const declared = [...supported.map(([name]) => name), ...release.retired];
+    const lacked = this.#records.find(
+      ({ isRemoved, name }) => !isRemoved && !declared.includes(name),
+    );
+    const added = supported.find(([own]) => !this.#records.some(({ name }) => name === own));
+    if (lacked && added) throw misspelling(lacked.name, added[0]);
+  }
+
   /** The next start finds this build in the record, and says nothing. */
   #warnOfMigration(machine: string, version: number): void {
     if (this.#warned.has(machine)) return;
@@ -148,6 +184,11 @@ export class MachineFiles implements MachineArchive {
       return this.#files.pathOf(name);
     });
   }
+}
+
+/** Returns the code only if it has run this version without logging commands. */
+function convertedOnly(code: CodePrints | undefined, version: number): CodePrints | undefined {
+  return code && printsFor(code, version).transactional === true ? code : undefined;
 }
 
 function isRecordFile({ machines }: Partial<RecordFile>): boolean {

@@ -10,6 +10,8 @@ import type { OwnMachines } from './options.ts';
 export interface MachineSettings {
   readonly machines: ReadonlyMap<string, AnyDefinedMachine>;
   readonly factories: ReadonlyMap<string, MachineFactory>;
+  /** The names that are declared as `null`. */
+  readonly retired: readonly string[];
 }
 
 const MAX_NAME_BYTES = 200;
@@ -20,13 +22,15 @@ const INSTANCE = withMethods('apply', 'snapshot', 'restore');
 export function checkMachines(given: OwnMachines = {}): MachineSettings {
   const machines = new Map<string, AnyDefinedMachine>();
   const factories = new Map<string, MachineFactory>();
+  const retired: string[] = [];
   for (const [name, machine] of Object.entries(given)) {
     checkText('a name in machines', name, MAX_NAME_BYTES);
-    if (DEFINED.accepts(machine)) machines.set(name, machine as AnyDefinedMachine);
+    if (machine === null) retired.push(name);
+    else if (DEFINED.accepts(machine)) machines.set(name, machine as AnyDefinedMachine);
     else factories.set(name, checkFactory(`machines.${name}`, machine));
   }
   for (const [name, machine] of machines) checkRelease(`machines.${name}`, machine);
-  return { machines, factories };
+  return { machines, factories, retired };
 }
 
 function checkFactory(option: string, given: unknown): MachineFactory {
@@ -44,6 +48,6 @@ function checkFactory(option: string, given: unknown): MachineFactory {
         '() => new Total(), or the result of defineMachine',
     );
   }
-  const accepted = 'the result of defineMachine, or a function that creates a StateMachine';
+  const accepted = 'the result of defineMachine, a function that creates a StateMachine, or null';
   throw invalidOption(option, given, accepted);
 }

@@ -6,7 +6,7 @@ import { CoxswainError } from '../../errors.ts';
 import { secretDigest } from '../../http/common/index.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import type { MachineVersions } from '../../machines/hosting/core/commands.ts';
-import { requireMachines } from '../../machines/hosting/core/require-machine.ts';
+import { misspelling, requireMachines } from '../../machines/hosting/core/require-machine.ts';
 import { OPTION_ROWS } from '../options/option-table.ts';
 import type { ClusterSettings } from '../options/settings.ts';
 
@@ -59,7 +59,16 @@ export function compareOptions(given: OptionPrints, held: OptionPrints, pid: num
 
 /** Throws ERR_VERSION_UNSUPPORTED, as the start of a member would. */
 export function requireVersions(settings: ClusterSettings, active: MachineVersions): void {
-  requireMachines(supportedBy(settings), active);
+  const supported = supportedBy(settings);
+  const isIn = (list: MachineVersions, name: string) => list.some(([each]) => each === name);
+  const missing = active.filter(([name, , kind]) => kind === undefined && !isIn(supported, name));
+  requireMachines(
+    supported,
+    active.filter((version) => !missing.includes(version)),
+  );
+  const forgotten = missing.find(([name]) => !settings.retired.includes(name));
+  const added = supported.find(([name]) => !isIn(active, name));
+  if (forgotten && added) throw misspelling(forgotten[0], added[0]);
 }
 
 /** A machine that is written by hand shows its version only at a takeover, when it is created. */

@@ -16,7 +16,10 @@ const MAX_LOCKS = 1000;
 const BACKUP_HEADERS = { 'content-type': 'application/octet-stream', 'cache-control': 'no-store' };
 
 export async function getStatus(exchange: ApiExchange): Promise<OutgoingResponse> {
-  return json({ ...nodeFor(exchange).status(), revision: exchange.parts.gateway.revision });
+  const node = nodeFor(exchange);
+  const waiting = exchange.parts.release?.waiting() ?? [];
+  const waitingVersions = waiting.length === 0 ? undefined : waiting;
+  return json({ ...node.status(), revision: exchange.parts.gateway.revision, waitingVersions });
 }
 
 export async function getMembers(exchange: ApiExchange): Promise<OutgoingResponse> {

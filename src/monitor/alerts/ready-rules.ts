@@ -231,6 +231,18 @@ function memberRules(): readonly ReadyRule[] {
 const RELEASE_RULES: readonly ReadyRule[] = [
   {
     rule: {
+      name: 'machine-missing',
+      metric: 'machine_missing',
+      when: '>',
+      threshold: 0,
+      severity: 'warning',
+      advice:
+        'The build lacks a stored machine. Deploy it again, or run `coxswain machine remove`.',
+    },
+    query: 'max by (cluster_name, member) (coxswain_health_reason{reason="machine-missing"})',
+  },
+  {
+    rule: {
       name: 'timers-overdue',
       metric: 'timer_overdue_ms',
       when: '>',

@@ -33,6 +33,7 @@ export type NodeHealth = 'ok' | 'degraded' | 'stopped';
  * - `machine-behind`: committed entries that are not applied yet take over half of
  *   `limits.maxApplyLagBytes`.
  * - `machine-differs`: the state machine differs from the others and is not repaired yet.
+ * - `machine-missing`: the cluster has a defined machine that this member's build lacks.
  * - `machine-suspended`: a machine of `openCluster` applies no commands on this member.
  * - `machine-unsaved`: the state of such a machine holds a value that cannot be saved.
  * - `messages-stuck`: its outbox has dead letters, or some that nobody has consumed for a minute.
@@ -51,6 +52,7 @@ export type HealthReason =
   | 'machine-slow'
   | 'machine-behind'
   | 'machine-differs'
+  | 'machine-missing'
   | 'machine-suspended'
   | 'machine-unsaved'
   | 'messages-stuck'
@@ -96,7 +98,7 @@ export interface Health {
   /** Empty when it is `ok`. */
   readonly reasons: readonly HealthReason[];
   readonly cluster: ClusterHealth;
-  /** Is present while a new version of a state machine waits for other members. */
+  /** Is present while a new version of a state machine waits for other members, or is held. */
   readonly waitingVersions?: readonly WaitingVersion[];
   /** Is present while a machine cannot get a field or an index that this build declares. */
   readonly blockedAdditions?: readonly BlockedAddition[];

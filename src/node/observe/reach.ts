@@ -42,6 +42,12 @@ export class Reach {
     return state.now - contactMs >= state.options.electionMinMs;
   }
 
+  /** True if no leader is going to reach this member, unless it is added again. */
+  get isRemoved(): boolean {
+    const { state } = this.#parts;
+    return state.leader === undefined && !isMember(state.config, state.id) && !isPassive(state);
+  }
+
   /** Goes at the end of an error message: `: ` and the explanation, or nothing. */
   get trouble(): string {
     const reason = this.#reason();
@@ -85,7 +91,7 @@ export class Reach {
       );
     }
     if (state.leader !== undefined) return '';
-    if (!isMember(state.config, state.id)) return 'this member was removed from the cluster';
+    if (this.isRemoved) return 'this member was removed from the cluster';
     const lost = (transport.reachability?.() ?? []).filter(({ connected }) => !connected);
     const named = lost.slice(0, MAX_NAMED).map(describe);
     if (lost.length > named.length)

@@ -11,6 +11,7 @@ type MemberOptions = Pick<
   MemberParts,
   | 'backups'
   | 'consistency'
+  | 'holdVersions'
   | 'lockTtlMs'
   | 'memoryBytes'
   | 'node'

@@ -342,7 +342,7 @@ describe('rights', () => {
     // The commands that need `openCluster` have their rights in their own test files.
     expect(
       [...COMMANDS.keys()].filter(
-        (name) => !TABLE[name] && !/^(serve|token|peers|machine )/.test(name),
+        (name) => !TABLE[name] && !/^(serve|token|activate|peers|machine )/.test(name),
       ),
     ).toEqual(['purge', 'outbox', 'restore']);
   });

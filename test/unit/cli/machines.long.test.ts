@@ -89,7 +89,7 @@ test(
 
     await run('restore', 'backup', '--data', 'b', '--name', 'second', '--address', address);
     const restored = ['--data', 'b', '--name', 'second'];
-    await expect(run('serve', ...restored)).rejects.toThrow(/machine 'bank'.*lacks it/);
+    await expect(run('serve', ...restored)).rejects.toThrow(/machine 'total'.*lacks it/);
     await expect(run('serve', ...restored, '--machines', 'swapped.mjs')).rejects.toThrow(
       /written by hand/,
     );

@@ -176,6 +176,16 @@ export interface ArchivedPoint {
   readonly firstLeftOut: number | undefined | Failure;
 }
 
+/** What an operator has seen in a release that is held, or that adds or drops a machine. */
+export type RollbackStep =
+  | { readonly type: 'held'; readonly before: number; readonly active: number }
+  /** `visits` is the result of the call, if it has one. */
+  | ({ readonly type: 'visit'; readonly visits: number | undefined } & Span)
+  /** In this time no member had the machine's code, or the machine was removed. */
+  | ({ readonly type: 'absent' | 'removed' } & Span)
+  | { readonly type: 'removal'; readonly wasAllowed: boolean; readonly isDone: boolean }
+  | { readonly type: 'stuck'; readonly what: string };
+
 export class History {
   readonly plan: Plan;
   readonly samples: Sample[] = [];
@@ -226,6 +236,7 @@ export class History {
   final: { readonly states: ReadonlyMap<string, State>; readonly version: number } | undefined;
   /** The active version of the second machine at the end. */
   finalTallyVersion: number | undefined;
+  readonly rollbackSteps: RollbackStep[] = [];
   /** The end of a run with sick members. */
   sickUntilMs: number | undefined;
 

@@ -140,13 +140,19 @@ function unconfirmedOf({ leading }: PageClusterView): readonly string[] {
 }
 
 function judgeUpgrade({ members }: PageClusterView, text: string): PageVerdict | undefined {
-  const waiting = members
-    .flatMap(({ isHeard, sample }) => (isHeard && sample?.waitingVersions) || [])
-    .find(({ lacking }) => lacking.length > 0);
-  if (waiting === undefined) return undefined;
-  const ids = list(waiting.lacking);
-  const title = `Version ${waiting.version} of the machine ${waiting.machine} waits for ${ids}`;
-  return { level: 'warn', title, text, todo: `Start ${ids} with the new build.` };
+  const all = members.flatMap(({ isHeard, sample }) => (isHeard && sample?.waitingVersions) || []);
+  const waiting = all.find(({ lacking }) => lacking.length > 0);
+  if (waiting !== undefined) {
+    const ids = list(waiting.lacking);
+    const title = `Version ${waiting.version} of the machine ${waiting.machine} waits for ${ids}`;
+    return { level: 'warn', title, text, todo: `Start ${ids} with the new build.` };
+  }
+  const held = all.flatMap((each) =>
+    each.isHeld ? `version ${each.version} of ${each.machine}` : [],
+  );
+  if (held.length === 0) return undefined;
+  const title = `The release holds ${list([...new Set(held)])}`;
+  return { level: 'warn', title, text, todo: 'Run coxswain activate, or roll the release back.' };
 }
 
 /** A follower would report the same if all other followers were down. */

@@ -11,6 +11,7 @@ export const REASONS = {
   'machine-slow': 'is busy: its state machine takes longer than an election timeout for one batch',
   'machine-behind': 'falls behind: its state machine applies entries more slowly than they arrive',
   'machine-suspended': 'has suspended a state machine, and its log output says why',
+  'machine-missing': 'lacks the code of a state machine, and only keeps its data',
   'machine-unsaved': 'has a state machine whose state cannot be saved, so its log grows',
   'messages-stuck': 'has a state machine with dead letters, or messages that nobody consumes',
   'machine-differs': 'has recently diverged from other members; the repair is automatic',

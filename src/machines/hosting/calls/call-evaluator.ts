@@ -30,7 +30,11 @@ export interface EvaluatorDeps {
 export interface EvaluatedMachines {
   readonly inForce: readonly SupervisedMachine[];
   readonly defined: readonly { readonly name: string; readonly isEdited: boolean }[];
-  readonly observer: Pick<ClusterObserver, 'requests' | 'startGate' | 'wake'> | undefined;
+  readonly observer:
+    | Pick<ClusterObserver, 'missing' | 'requests' | 'startGate' | 'wake'>
+    | undefined;
+  /** The active machines that this build lacks. */
+  readonly missing: readonly string[];
   /** The machines that are paused for a new version. */
   readonly stages: { readonly paused: readonly string[] };
   /** How many commands of this machine may be logged before its memory is measured again. */
@@ -91,6 +95,8 @@ export class CallEvaluator implements Evaluator {
 
   held(wake: () => void): readonly string[] {
     let held = this.#machines.stages.paused;
+    const { missing, observer } = this.#machines;
+    if (missing.length > 0) held = [...held, ...(observer?.missing.awaited ?? [])];
     for (const { isEdited, name } of this.#machines.defined) if (isEdited) held = [...held, name];
     for (const supervised of this.#machines.inForce) {
       const { isBusy, isTransactional, name } = supervised;
@@ -120,6 +126,7 @@ export class CallEvaluator implements Evaluator {
     if (!isCustomCall(command)) return UNCHANGED;
     const supervised = this.#find(command.machine);
     if (supervised === undefined) return UNCHANGED;
+    if (this.#machines.missing.includes(supervised.name)) return UNCHANGED;
     if (this.#defersForStart(supervised, command.call, given)) return undefined;
     const by = typeof command.by === 'string' ? command.by : given.member;
     const call = this.#amend(supervised, command.call, given);

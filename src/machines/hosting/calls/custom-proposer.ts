@@ -36,7 +36,7 @@ export class CustomProposer
   readonly #proposer: ClusterProposer & { readonly isWithinMachine?: boolean };
   readonly #clock: Clock;
   readonly #isHandWritten: boolean;
-  /** A machine that is active stays active. */
+  /** A machine that is active stays active, unless it is removed for good. */
   #isActive = false;
   #sharer: CallSharer | undefined;
 
@@ -122,6 +122,7 @@ export class CustomProposer
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs *= 2) {
       if (await this.#look({ ...left(), consistency: 'linearizable' })) return left();
       const refusal = await this.#refusal(left());
+      if (refusal?.retryable === false) throw refusal;
       const local = { ...left(), consistency: 'local' } as const;
       if (this.#isActive || (refusal === undefined && (await this.#look(local)))) return left();
       untilMs ??= clock.now() + MACHINE_WAIT_MS;

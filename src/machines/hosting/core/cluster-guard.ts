@@ -20,6 +20,8 @@ type Answers = 'reasons' | 'refusalOf';
 export interface GuardDeps extends Pick<MachineGuard, 'progressMs' | 'snapshotObstacle'> {
   readonly defined: readonly { readonly holdsKeys: boolean }[];
   readonly isComparable: boolean;
+  readonly machines: readonly unknown[];
+  readonly release: { readonly hold: { readonly keysVersion: number } };
   readonly observer:
     | (Pick<MachineGuard, Answers> & {
         waiting: MachineGuard['waitingVersions'];
@@ -39,10 +41,13 @@ export function guardOf(machine: GuardDeps, evaluator: MachineGuard['evaluator']
   const isActive = (name: string) => machine.isActive(name);
   return {
     evaluator,
+    get hasMachines() {
+      return machine.machines.length > 0;
+    },
     // A member of 0.8.0 can come back until every state has passed the trial of its conversion.
     get maxAnnouncedVersion() {
       const isHeld = machine.defined.some(({ holdsKeys }) => holdsKeys);
-      return isHeld ? KV_SINCE.conversions - 1 : undefined;
+      return isHeld ? KV_SINCE.conversions - 1 : machine.release.hold.keysVersion;
     },
     checksumOfCall,
     footprintOf: (command) => footprintOf(command as ClusterCommand, isActive),

@@ -8,6 +8,9 @@
 // The rule: until a custom machine is active, this is a `KvMachine` in every byte. The machines
 // that are active and their versions are replicated state, which a command changes. The leader logs
 // that command once every member has announced that its code has those versions.
+//
+// A defined machine that the log or a snapshot names, and that this build lacks, gets a part
+// without code. Its changes are applied and saved like any others, so the members stay equal.
 
 import type { CodePrints, EarlierFacts } from '../../../cluster/rules/index.ts';
 import type {
@@ -35,7 +38,7 @@ import {
   type ShorteningMachine,
   SnapshotDeferred,
 } from '../../abilities/index.ts';
-import type { AnyDefinedMachine } from '../../index.ts';
+import { type AnyDefinedMachine, STALE } from '../../index.ts';
 import { CallEvaluator } from '../calls/call-evaluator.ts';
 import { readSnapshot, writeSnapshot } from '../state/cluster-snapshot.ts';
 import { MachineQuota, type MemoryGauge, type StateSize } from '../state/machine-quota.ts';
@@ -43,6 +46,7 @@ import { processGauge } from '../state/process-gauge.ts';
 import { applyBatch } from './apply-batch.ts';
 import { isFromLeader } from './change-entries.ts';
 import { guardOf } from './cluster-guard.ts';
+import { readClusterKey, writeOfClusterKey } from './cluster-keys.ts';
 import type { ClusterObserver } from './cluster-observer.ts';
 import {
   type CapturedPart,
@@ -56,17 +60,20 @@ import {
   type ClusterCommand,
   type ClusterQuery,
   isNextStart,
+  isRemoval,
   isStageCommand,
   isSupervision,
   isUpkeep,
   type MachineVersions,
+  type RemoveMachine,
   type StageCommand,
 } from './commands.ts';
 import { DefinedPart, type DefinedPartDeps } from './defined-part.ts';
 import { KeysPart } from './keys-part.ts';
 import { MachineChanges } from './machine-changes.ts';
+import { MemberRelease } from './member-release.ts';
 import { PurgeEntries } from './purge-entries.ts';
-import { requireMachines } from './require-machine.ts';
+import { requireMachines, wasRemoved } from './require-machine.ts';
 import type { SupervisedMachine } from './supervised-machine.ts';
 import { VersionStage, VersionStages } from './version-stages.ts';
 
@@ -78,7 +85,12 @@ export interface ClusterMachineOptions {
   /** The custom machines that are not from `defineMachine`. */
   readonly parts?: readonly MachinePart[] | undefined;
   readonly replayEditedCommands?: boolean | undefined;
+  readonly holdVersions?: boolean | undefined;
+  /** The names that the option `machines` declares as `null`. */
+  readonly retired?: readonly string[] | undefined;
 }
+
+const REMOVED_KEY = 'removed-machines';
 
 export class ClusterMachine
   implements
@@ -92,8 +104,13 @@ export class ClusterMachine
   readonly version: number;
   readonly returnsCopies: boolean;
   /** The defined machines by name, and then the others by name. Snapshots have this order. */
-  readonly machines: readonly MachinePart[];
-  readonly defined: readonly DefinedPart[];
+  machines: readonly MachinePart[];
+  defined: readonly DefinedPart[];
+  /** The active machines that this build lacks. */
+  missing: readonly string[] = [];
+  /** The names that can never be used again. */
+  removed: readonly string[] = [];
+  readonly release: MemberRelease;
   readonly stages: VersionStages = new VersionStages();
   /** The versions that this code supports. */
   readonly supported: MachineVersions;
@@ -101,7 +118,7 @@ export class ClusterMachine
   readonly changes: MachineChanges = new MachineChanges();
   readonly purges: PurgeEntries;
   readonly innerMachines: readonly object[];
-  readonly machineGuard: MachineGuard | undefined;
+  readonly machineGuard: MachineGuard;
   readonly leastVersion: number;
   readonly timedTokensSince: number = KV_SINCE.timedNumbers;
   readonly readHooks: ReadHooks = { queryFeed: undefined };
@@ -122,6 +139,7 @@ export class ClusterMachine
   readonly #clock: Clock;
   readonly #keys: KeysPart;
   readonly #quota: MachineQuota;
+  readonly #shared: DefinedPartDeps;
   /** The keys, and the active machines. Every member calls them in this order. */
   #parts: readonly ClusterPart[];
   #byName: ReadonlyMap<string, MachinePart> = new Map();
@@ -153,6 +171,7 @@ export class ClusterMachine
     const defined = byName(
       [...definitions].map(([name, each]) => new DefinedPart(name, each, shared)),
     );
+    this.#shared = shared;
     this.defined = defined;
     this.machines = [...defined, ...byName(others)];
     this.version = keys.version;
@@ -161,9 +180,8 @@ export class ClusterMachine
     this.returnsCopies = defined.every(({ returnsCopies }) => returnsCopies);
     this.leastVersion = keys.leastVersion;
     this.innerMachines = this.#all.flatMap(({ inner }) => inner ?? []);
-    const evaluator =
-      defined.length > 0 ? new CallEvaluator(this, { ...shared, clock }) : undefined;
-    this.machineGuard = this.machines.length === 0 ? undefined : guardOf(this, evaluator);
+    this.release = new MemberRelease(this, keys, options);
+    this.machineGuard = guardOf(this, new CallEvaluator(this, { ...shared, clock }));
     this.shortCommands = { ...keys.shortCommands, machine: this };
     this.leaseActionOf = keys.leaseActionOf;
     if (this.machines.some(({ batching }) => batching)) this.applyBatch = this.#applyBatch;
@@ -175,7 +193,9 @@ export class ClusterMachine
   }
 
   get earlier(): readonly (readonly [name: string, facts: EarlierFacts])[] {
-    return this.defined.map(({ earlier, name }) => [name, earlier.facts]);
+    return this.defined.flatMap(({ earlier, isMissing, name }) =>
+      isMissing ? [] : [[name, earlier.facts] as const],
+    );
   }
 
   get birth(): string | undefined {
@@ -204,9 +224,23 @@ export class ClusterMachine
     return this.defined.find((part) => part.name === name);
   }
 
+  /** The part for a stored defined machine. Undefined if a hand-written one has its name. */
+  keep(name: string): DefinedPart | undefined {
+    if (this.machines.some((part) => part.name === name)) return this.definedPart(name);
+    const others = this.machines.slice(this.defined.length);
+    this.defined = byName([...this.defined, new DefinedPart(name, undefined, this.#shared)]);
+    this.machines = [...this.defined, ...others];
+    return this.definedPart(name);
+  }
+
   apply(command: ClusterCommand, context: ApplyContext): unknown {
     this.wallOffsetMs = (context.wallMs ?? context.timeMs) - context.timeMs;
-    if (command?.type === 'machine') return this.#partOf(command).apply(command, context);
+    if (command?.type === 'machine') {
+      const part = this.#partOf(command);
+      const isRemoved = part === this.#keys && this.removed.includes(command.machine);
+      return isRemoved ? STALE : part.apply(command, context);
+    }
+    if (isRemoval(command, context)) return this.#remove(command, context);
     if (command?.type === 'changes' && isFromLeader(command) && this.find(command.machine)) {
       return this.definedPart(command.machine)?.commit(command.set, context);
     }
@@ -238,7 +272,11 @@ export class ClusterMachine
     if (query?.type === 'machine-versions') return this.versions;
     if (query?.type === 'purge-status') return this.purges.observer?.status(query) ?? null;
     const part = this.#partOf(query);
-    if (query?.type !== 'machine' || part !== this.#keys) return part.query(query);
+    if (query?.type !== 'machine') return part.query(query);
+    const lack = this.missing.length > 0 && this.observer?.missing.refusalOfQuery(query.machine);
+    if (lack) throw lack;
+    if (part !== this.#keys) return part.query(query);
+    if (this.removed.includes(query.machine)) throw wasRemoved(query.machine);
     const who = this.observer?.whoLacks(query.machine, 1) ?? '';
     const message = `the machine '${query.machine}' is not active yet${who}`;
     const details = { outcome: 'not-applied', retryable: true } as const;
@@ -288,6 +326,7 @@ export class ClusterMachine
   }
 
   isAllowedOnLowDisk(command: ClusterCommand): boolean {
+    if (command.type === 'remove-machine') return true;
     if (command.type === 'machine')
       return this.definedPart(command.machine)?.frees(command) === true;
     // A repair or a new version logs a whole state.
@@ -376,11 +415,47 @@ export class ClusterMachine
     this.#parts = [this.#keys, ...inForce];
     this.#byName = new Map(inForce.map((part) => [part.name, part]));
     this.inForce = this.defined.flatMap(({ supervised }) => supervised ?? []);
+    this.missing = this.defined.flatMap((part) =>
+      part.isMissing && part.inForce ? part.name : [],
+    );
+  }
+
+  #listRemoved(): void {
+    this.removed = readClusterKey<string[]>(this.#keys.inner, REMOVED_KEY)?.value ?? [];
+    for (const part of this.defined) part.isRemoved = this.removed.includes(part.name);
+  }
+
+  /** Throws like `requireMachines`, except for a defined machine whose part has no code. */
+  #require(versions: MachineVersions): void {
+    const isKept = ([name, , kind]: MachineVersions[number]) =>
+      kind === undefined && this.definedPart(name)?.isMissing === true;
+    requireMachines(
+      this.supported,
+      versions.filter((version) => !isKept(version)),
+    );
+  }
+
+  #remove({ machine: name, term }: RemoveMachine, context: ApplyContext): boolean {
+    if (this.removed.includes(name)) return true;
+    const isIdle = term === context.term && this.stages.of(name) === undefined;
+    if (!isIdle || this.find(name) === undefined) return false;
+    const write = writeOfClusterKey(REMOVED_KEY, [...this.removed, name]);
+    if (!this.#keys.inner.apply(write, context).ok) return false;
+    this.definedPart(name)?.remove();
+    this.#listParts();
+    this.#listRemoved();
+    this.observer?.removed(name, context.index);
+    return true;
   }
 
   /** Throws ERR_VERSION_UNSUPPORTED, which stops the member, if this code lacks a version. */
   #raise(versions: MachineVersions, context: ApplyContext): MachineVersions {
-    requireMachines(this.supported, versions);
+    // Logged commands need their code, unless a whole state is known to follow them.
+    const isNeeded = ([name]: MachineVersions[number]) => {
+      const part = this.definedPart(name);
+      return !(part?.isMissing && part.earlier.isSuperseded);
+    };
+    requireMachines(this.supported, versions.filter(isNeeded));
     for (const version of versions) {
       const [name] = version;
       this.machines.find((part) => part.name === name)?.raise(version, context);
@@ -393,20 +468,20 @@ export class ClusterMachine
   /** Returns true if a pause has ended. Throws like `#raise`. */
   #stage(command: StageCommand, context: ApplyContext): boolean {
     const { machine: name } = command;
-    const part = this.definedPart(name);
     const stage = this.stages.of(name);
     this.observer?.wake();
     if (command.type === 'version-chunk') stage?.add(command, () => this.observer?.wake());
     else if (command.type === 'pause-machine') {
       const [, active = 0] = this.#byName.get(name)?.inForce ?? [];
       if (stage !== undefined || !isNextStart(command, active, context)) return false;
+      if (this.removed.includes(name)) return false;
       const deps = { clock: this.#clock, progressed: this.#progressed, birth: this.birth };
-      this.stages.begin(new VersionStage(command, context, part?.createCopy(), deps));
+      this.stages.begin(new VersionStage(command, context, this.keep(name)?.createCopy(), deps));
     } else if (stage?.entry.index === command.pause) {
       this.stages.end(name);
       if (!command.isActivated || stage.loading === undefined) return true;
-      requireMachines(this.supported, [[name, stage.pause.version]]);
-      part?.startVersion(stage, context.index);
+      this.#require([[name, stage.pause.version]]);
+      this.definedPart(name)?.startVersion(stage, context.index);
       this.#listParts();
       this.observer?.started(name, context.index);
       return true;
@@ -453,7 +528,8 @@ export class ClusterMachine
     this.changes.reportAll();
     await readSnapshot(this.#progressing(all), {
       versions: (versions) => {
-        requireMachines(this.supported, versions);
+        for (const [name, , kind] of versions) if (kind === undefined) this.keep(name);
+        this.#require(versions);
         for (const part of this.machines) {
           part.beginRestore(
             versions.find(([name]) => name === part.name),
@@ -468,6 +544,7 @@ export class ClusterMachine
       notes: (name, notes) => this.definedPart(name)?.restoreNotes(notes),
     });
     if (meta.hasMore === true) return;
+    this.#listRemoved();
     for (const part of this.defined) part.suspectFields();
     this.observer?.changed('restored', meta.index);
   }

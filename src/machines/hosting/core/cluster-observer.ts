@@ -27,14 +27,23 @@ export interface CallGate {
   untilOpen(machine: string): Promise<void> | undefined;
 }
 
+/** What becomes of the calls of a machine that this build lacks. */
+export interface MissingCalls {
+  /** The machines whose calls this leader holds, because a member with their code is to lead. */
+  readonly awaited: readonly string[];
+  refusalOfQuery(machine: string): CoxswainError | undefined;
+}
+
 export interface ClusterObserver extends MachineObserver<SupervisedMachine> {
   /** Machines have become active, were raised, or were restored from a snapshot. */
   changed(how: 'raised' | 'restored', index: number): void;
   /** A transactional version has replaced the state of a machine. */
   started(machine: string, index: number): void;
+  removed(machine: string, index: number): void;
   apply(command: SupervisionCommand, context: ApplyContext): void;
   readonly additions: { readonly blocked: readonly BlockedAddition[] };
   readonly startGate: CallGate;
+  readonly missing: MissingCalls;
   readonly requests: RequestAmender;
   readonly states: Pick<MachineGuard, 'removalObstacle'>;
   /** The active version of the keys, which the keys themselves learn only at their next command. */

@@ -140,6 +140,14 @@ export interface PurgeCommand {
   readonly type: 'purge';
 }
 
+/** Drops the data of a defined machine for good. Its result is true if it has. */
+export interface RemoveMachine {
+  readonly type: 'remove-machine';
+  readonly machine: string;
+  /** The term whose leader had no code for the machine. Another leader may have run its calls. */
+  readonly term: number;
+}
+
 /** Only members log these. They change no replicated state, and have no result. */
 export type SupervisionCommand = CheckMachines | ReportMachines | RepairMachine | MachineChunk;
 
@@ -154,6 +162,7 @@ export type ClusterCommand =
   | HoldTimers
   | KeepLease
   | PurgeCommand
+  | RemoveMachine
   | ChangesEntry
   | StageCommand
   | RaiseMachines
@@ -192,6 +201,10 @@ export function isNextStart(
   return from === active && version >= least;
 }
 
+export function isRemoval(command: ClusterCommand, entry: ApplyContext): command is RemoveMachine {
+  return command?.type === 'remove-machine' && entry.machineVersion >= KV_SINCE.removedMachines;
+}
+
 export function isStageCommand(command: ClusterCommand): command is StageCommand {
   const type = command?.type;
   return type === 'pause-machine' || type === 'version-chunk' || type === 'resume-machine';
@@ -201,6 +214,7 @@ export function isStageCommand(command: ClusterCommand): command is StageCommand
 export function isUpkeep(command: ClusterCommand): boolean {
   const { type } = command;
   if (type === 'raise-machines' || type === 'hold-timers' || type === 'purge') return true;
+  if (type === 'remove-machine') return true;
   if (type === 'keep-lease' || isSupervision(command) || isStageCommand(command)) return true;
   if (command.type !== 'write' || command.writes.length !== 1) return false;
   return command.writes[0]?.namespace === CLUSTER_NAMESPACE;

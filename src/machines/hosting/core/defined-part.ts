@@ -58,6 +58,8 @@ import type { ClusterCommand, CustomCall } from './commands.ts';
 import { EarlierBuild } from './earlier-build.ts';
 import { beginState } from './index-builds.ts';
 import { MachineContext } from './machine-context.ts';
+import { lacksVersion } from './require-machine.ts';
+import { createStandIn } from './stand-in.ts';
 import { SupervisedMachine, type SupervisedMachineDeps } from './supervised-machine.ts';
 import { takeOver } from './take-over.ts';
 import type { VersionStage, VersionStages } from './version-stages.ts';
@@ -77,6 +79,10 @@ export class DefinedPart implements MachinePart {
   readonly earlier: EarlierBuild;
   /** True while its log holds commands, until the trial of its conversion has passed. */
   holdsKeys = false;
+  /** True if this build lacks the machine, so that the part only keeps its data. */
+  readonly isMissing: boolean;
+  /** True if the cluster has removed the machine, so that it never starts again. */
+  isRemoved = false;
   readonly returnsCopies: boolean;
   /** Creates another instance, which the cluster does not run. */
   readonly createCopy: () => Instance;
@@ -93,10 +99,12 @@ export class DefinedPart implements MachinePart {
   readonly #deps: DefinedPartDeps & Pick<SupervisedMachineDeps, 'counts'>;
 
   /** Throws ERR_INVALID_OPTION for a machine whose first state is not accepted. */
-  constructor(name: string, definition: AnyDefinedMachine, deps: DefinedPartDeps) {
+  constructor(name: string, given: AnyDefinedMachine | undefined, deps: DefinedPartDeps) {
+    const definition = given ?? createStandIn();
     const sample = definition.create() as Instance;
     if ('runner' in sample) requireOwnRelease(`machines.${name}`, sample as object);
     this.name = name;
+    this.isMissing = given === undefined;
     this.supported = [name, definition.version];
     this.code = sample.code;
     this.returnsCopies = sample.returnsCopies === true;
@@ -119,6 +127,7 @@ export class DefinedPart implements MachinePart {
 
   /** True while this code has a version that is not active yet, or the log still holds commands. */
   get waitsForStart(): boolean {
+    if (this.isMissing || this.isRemoved) return false;
     const { isTransactional = false, version = 0 } = this.supervised ?? {};
     return !isTransactional || version < this.#definition.version;
   }
@@ -367,6 +376,8 @@ export class DefinedPart implements MachinePart {
     // An incremental snapshot may begin in a version that its later parts have left behind.
     const isDeleted = meta.hasMore !== true && this.#isDeleted(machineVersion);
     const suspend = () => {
+      if (this.isMissing && !this.earlier.isSuperseded)
+        throw lacksVersion(this.name, machineVersion);
       if (!running.may.apply) return;
       running.suspend(deletedTooEarly('the snapshot', machineVersion), meta.index);
     };
@@ -416,15 +427,20 @@ export class DefinedPart implements MachinePart {
     return {
       name,
       isHandWritten: false,
-      state: stateOf(supervised),
+      state: stateOf(this),
       fault: fault?.message ?? measured?.fault,
       version,
-      codeVersion: this.#definition.version,
+      codeVersion: this.isMissing ? 0 : this.#definition.version,
       bytes: isMeasured ? this.bytes : undefined,
       pendingTimers: machine?.pendingTimers,
       outbox: machine?.outbox,
       calls: this.#deps.counts.read(),
     };
+  }
+
+  remove(): void {
+    this.supervised = undefined;
+    this.#deps.changed(this.name);
   }
 
   started(): void {
@@ -447,7 +463,7 @@ export class DefinedPart implements MachinePart {
   #deadlineMs(aheadMs: number): number | undefined {
     const { condition, machine, may } = this.#running;
     const mayTick = may.apply && !condition.refusesTicks && !this.#isPaused;
-    return mayTick ? machine.nextDeadlineMs(aheadMs) : undefined;
+    return mayTick && !this.isMissing ? machine.nextDeadlineMs(aheadMs) : undefined;
   }
 
   #reportAdditions({ steps }: ChangeSet, entry: ApplyContext): void {
@@ -494,9 +510,10 @@ function refuse(): MachineReply {
   return STALE;
 }
 
-function stateOf(supervised: SupervisedMachine | undefined): MachineStats['state'] {
-  if (supervised === undefined) return 'waiting';
+function stateOf({ isMissing, isRemoved, supervised }: DefinedPart): MachineStats['state'] {
+  if (supervised === undefined) return isRemoved ? 'removed' : 'waiting';
   if (supervised.fault !== undefined) return 'suspended';
   if (!supervised.may.answer) return 'outvoted';
-  return supervised.measured?.fault === undefined ? 'ok' : 'unsaved';
+  if (supervised.measured?.fault !== undefined) return 'unsaved';
+  return isMissing ? 'missing' : 'ok';
 }

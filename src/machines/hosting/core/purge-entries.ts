@@ -4,8 +4,8 @@
 import type { ApplyContext } from '../../../contracts/index.ts';
 import type { KvCommand, KvMachine } from '../../../kv/index.ts';
 import type { PurgeQuery, PurgeReport, PurgeStatus } from '../../../kv/purge/index.ts';
-import { CLUSTER_NAMESPACE as namespace } from '../../../lib/cluster-namespace.ts';
 import type { NodeStatus } from '../../../node/index.ts';
+import { readClusterKey, writeOfClusterKey } from './cluster-keys.ts';
 import { MachineContext } from './machine-context.ts';
 import type { SupervisedMachine } from './supervised-machine.ts';
 
@@ -51,19 +51,18 @@ export class PurgeEntries {
       each.change(blank, new MachineContext(entry, each));
     }
     if (paused.length > 0) return false;
-    const result = this.#keys.apply(writeOf(PURGE_KEY, { index: entry.index }), entry);
+    const result = this.#keys.apply(writeOfClusterKey(PURGE_KEY, { index: entry.index }), entry);
     if (result.ok) this.observer?.applied(entry.index);
     return result;
   }
 
   #read<T>(key: string): T | undefined {
-    const content = this.#keys.query({ type: 'get', namespace, key }).versions[0]?.content;
-    return content && JSON.parse(Buffer.from(content).toString());
+    return readClusterKey<T>(this.#keys, key)?.value;
   }
 }
 
 export function reportCommand(member: ReportingMember, report: PurgeReport): KvCommand {
-  return writeOf(keyOf(member), report);
+  return writeOfClusterKey(keyOf(member), report);
 }
 
 /** A restored cluster has the files from before the purge again, so old reports do not count. */
@@ -73,9 +72,4 @@ export function reportsPrefix(cluster: string): string {
 
 function keyOf({ cluster, id }: ReportingMember): string {
   return reportsPrefix(cluster) + id;
-}
-
-function writeOf(key: string, value: object): KvCommand {
-  const content = new TextEncoder().encode(JSON.stringify(value));
-  return { type: 'write', writes: [{ namespace, key, content, contentType: 'application/json' }] };
 }

@@ -13,12 +13,32 @@ export function requireMachines(supported: MachineVersions, wanted: MachineVersi
   }
 }
 
-function lacksVersion(name: string, version: number, supported: number | undefined): CoxswainError {
+/** The error for a build that has a new machine, and has left out a stored one without `null`. */
+export function misspelling(stored: string, added: string): CoxswainError {
+  const message =
+    `the option machines has the new machine '${added}', but lacks the stored machine ` +
+    `'${stored}'. Is the name misspelt? Otherwise declare '${stored}' as null in that option`;
+  return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { outcome: 'not-applied' });
+}
+
+export function wasRemoved(name: string): CoxswainError {
+  const message =
+    `the machine '${name}' was removed from this cluster, so its name cannot be used again. ` +
+    'Delete it from the option machines, or give it another name';
+  return new CoxswainError('ERR_VERSION_UNSUPPORTED', message, { outcome: 'not-applied' });
+}
+
+/** Without `supported`, the build lacks a machine that is written by hand, or is not converted. */
+export function lacksVersion(name: string, version: number, supported?: number): CoxswainError {
   const has = supported === undefined ? 'lacks it' : `has version ${supported}`;
+  const what =
+    supported === undefined
+      ? 'A machine that is written by hand, or is not converted yet, cannot be left out'
+      : 'An active version cannot be rolled back';
   const message =
     `the cluster uses version ${version} of the machine '${name}', but the option machines ` +
-    `${has}. An active machine or version cannot be rolled back, so start a build that has it. ` +
-    'In development, use a separate data directory for each branch';
+    `${has}. ${what}, so start a build that has it. In development, use a separate data ` +
+    'directory for each branch';
   return new CoxswainError('ERR_VERSION_UNSUPPORTED', message);
 }
 

@@ -22,6 +22,7 @@ import {
   type ClusterCommand,
   isCustomCall,
   isNextStart,
+  isRemoval,
   isStageCommand,
   type MachineVersions,
   type StageCommand,
@@ -110,6 +111,8 @@ export class HistoryReplay {
     const machine = this.#stage === undefined ? this.machine : undefined;
     if (command?.type === 'changes' && command.machine === this.#name && isFromLeader(command)) {
       machine?.commit(command.set, context, this.#observer);
+    } else if (isRemoval(command, context) && command.machine === this.#name) {
+      if (machine !== undefined && command.term === context.term) this.machine = undefined;
     } else if (command?.type === 'purge' && context.machineVersion >= KV_SINCE.purge) {
       machine?.purge();
     } else if (isCustomCall(command) && command.machine === this.#name) {

@@ -2,13 +2,13 @@
 import type { Clock, Logger } from '../../../contracts/index.ts';
 import type { RaftNode } from '../../../node/index.ts';
 import type { ClusterMachine } from '../core/cluster-machine.ts';
-import type { ClusterCommand } from '../core/commands.ts';
+import type { ClusterCommand, ClusterQuery } from '../core/commands.ts';
 import type { HandWrittenPart } from '../hand-written/hand-written-part.ts';
 import type { Notices } from './notices.ts';
 
 export type SupervisedNode = Pick<
-  RaftNode<ClusterCommand, unknown>,
-  'metrics' | 'owner' | 'propose' | 'relay' | 'status' | 'takeSnapshot' | 'waitFor'
+  RaftNode<ClusterCommand, unknown, ClusterQuery, unknown>,
+  'metrics' | 'owner' | 'propose' | 'read' | 'relay' | 'status' | 'takeSnapshot' | 'waitFor'
 > & { on(event: 'role', listener: () => void): unknown };
 
 /** The files that the supervision keeps in a member's folder. Each method resolves with a path. */

@@ -33,6 +33,7 @@ export class OutboxWatch {
     if (clock.now() < this.#lookMs) return this.#lookMs;
     this.#lookMs = clock.now() + LOOK_MS;
     for (const { machine: instance, may, name } of machine.inForce) {
+      if (machine.missing.includes(name)) continue;
       for (const stats of (may.answer && instance.outbox) || []) this.#warn(name, stats);
     }
     return this.#lookMs;

@@ -21,7 +21,7 @@ export interface Announcements {
 
 const ASK_MS = 1000;
 /** A member that has been asked twice without an answer counts as stopped. */
-const SILENT_MS = 2.5 * ASK_MS;
+export const SILENT_MS: number = 2.5 * ASK_MS;
 const POLL_MS = 5;
 
 export class PeerVersions {
@@ -42,25 +42,42 @@ export class PeerVersions {
 
   /** The versions of this member's code that are not active, with the members that lack them. */
   waiting(): readonly WaitingVersion[] {
-    const { machine } = this.#deps;
-    return machine.supported.flatMap((supported) => {
-      const [name, version] = supported;
-      if (version <= versionIn(machine.versions, supported)) return [];
-      return [{ machine: name, version, lacking: this.lacking(name, version) }];
+    const { release, versions } = this.#deps.machine;
+    const machines = release.wanted.flatMap((own) => {
+      const [name, version] = own;
+      return version > versionIn(versions, own) ? this.#waitingOf(name, version) : [];
     });
+    return [...this.#heldKeys(), ...machines];
   }
 
   whoLacks(machine: string, version: number): string {
-    const lacking = this.lacking(machine, version);
-    return lacking.length === 0 ? '' : `. It waits for ${lacking.join(', ')}`;
+    const { isHeld, lacking } = this.#waitingOf(machine, version);
+    if (lacking.length > 0) return `. It waits for ${lacking.join(', ')}`;
+    return isHeld ? '. It is held until an operator runs coxswain activate' : '';
   }
 
-  /** The highest version of a defined machine that all members have. 0 if one has been silent. */
+  /** The highest version of a defined machine that all members offer. 0 if one has been silent. */
   commonVersion(machine: string, withinMs: number = SILENT_MS): number {
     const { self } = this.#deps;
     const versionOf = (id: string) =>
-      id === self || this.silentMs(id) <= withinMs ? (this.codeOf(id, machine)?.version ?? 0) : 0;
+      id === self || this.silentMs(id) <= withinMs
+        ? versionIn(this.#buildOf(id).machines ?? [], [machine, 0])
+        : 0;
     return Math.min(...this.members.map(versionOf));
+  }
+
+  /** Asks all other members again. Resolves with the answers that come in time. */
+  async askAll(): Promise<ReadonlyMap<string, Announcement>> {
+    const { clock, signal } = this.#deps;
+    const askedMs = clock.now();
+    const earlier = new Set(this.#heard.values());
+    const answers = () => new Map([...this.#heard].filter(([, heard]) => !earlier.has(heard)));
+    this.announce();
+    while (this.#others().some((id) => !answers().has(id))) {
+      if (signal.aborted || clock.now() >= askedMs + SILENT_MS) break;
+      await pause(clock, POLL_MS, signal);
+    }
+    return answers();
   }
 
   /** Asks all members again. Resolves with true if each of them answers that it has the version. */
@@ -121,11 +138,13 @@ export class PeerVersions {
 
   /** Asks the members whose code is not known, or may be about to change. */
   step(status: NodeStatus): number {
-    const { clock, notices } = this.#deps;
+    const { clock, machine: cluster, notices } = this.#deps;
     const waiting = this.waiting();
+    if (waiting.length + cluster.machines.length === 0) return NEVER;
     const others = this.#others();
     const isMoving =
-      waiting.length > 0 || this.#deps.machine.defined.some((each) => each.waitsForStart);
+      waiting.length + cluster.missing.length > 0 ||
+      cluster.defined.some((each) => each.waitsForStart);
     const asked = isMoving ? others : others.filter((id) => !this.#heard.has(id));
     if (asked.length === 0) return NEVER;
     if (clock.now() < this.#askedMs + ASK_MS) return this.#askedMs + ASK_MS;
@@ -133,31 +152,55 @@ export class PeerVersions {
     for (const id of asked) this.#transport.ask(id);
     // The members of a new cluster need a moment to hear each other.
     const waited = status.leader === undefined ? '' : JSON.stringify(waiting);
-    for (const { lacking, machine, version } of waited !== '' && waited === this.#waited
+    for (const { isHeld, lacking, machine, version } of waited !== '' && waited === this.#waited
       ? waiting
       : []) {
-      if (lacking.length === 0) continue;
-      const members = lacking.join(', ');
-      const message = `version ${version} of the machine '${machine}' waits for ${members}`;
-      notices.once('warn', { machine, version, members: lacking }, message);
+      const isKeys = isHeld && !cluster.supported.some(([name]) => name === machine);
+      const subject = `version ${version} of the ${isKeys ? 'keys' : `machine '${machine}'`}`;
+      const fields = { machine, version, members: lacking };
+      if (lacking.length > 0)
+        notices.once('warn', fields, `${subject} waits for ${lacking.join(', ')}`);
+      else if (isHeld) notices.once('info', fields, `${subject} waits for coxswain activate`);
     }
     this.#waited = waited;
     return this.#askedMs + ASK_MS;
   }
 
-  /** The members that have not announced the version, or that the leader does not hear. */
-  lacking(machine: string, version: number): readonly string[] {
+  /** The members that do not offer the version, or that the leader does not hear. */
+  lacking(machine: string, version: number, countsHeld: boolean = false): readonly string[] {
     const { machine: cluster, node, self } = this.#deps;
     const status = node.status();
     const wanted = cluster.supported.find(([name]) => name === machine) ?? [machine, version];
-    const has = (versions: Announcement['machines'] = []) => versionIn(versions, wanted) >= version;
+    const has = (id: string) => {
+      const { held, machines = [] } = this.#buildOf(id);
+      return versionIn((countsHeld && held) || machines, wanted) >= version;
+    };
     const isDown = (id: string) =>
       node.owner.absent.ids.includes(id) ||
       status.followers.some(
         (each) => each.id === id && each.silentMs > status.electionTimeoutMs[1],
       );
-    const others = this.#others().filter((id) => !has(this.#heard.get(id)?.machines) || isDown(id));
-    return has(cluster.supported) ? others : [self, ...others];
+    const others = this.#others().filter((id) => !has(id) || isDown(id));
+    return has(self) ? others : [self, ...others];
+  }
+
+  #waitingOf(machine: string, version: number): WaitingVersion {
+    const lacking = this.lacking(machine, version, true);
+    const isHeld = this.lacking(machine, version).length > lacking.length;
+    return { machine, version, lacking, ...(isHeld && { isHeld }) };
+  }
+
+  /** The node reports a version of the keys only if this member does not hold it. */
+  #heldKeys(): readonly WaitingVersion[] {
+    const { release, version } = this.#deps.machine;
+    if (!release.hold.isOn || release.activeKeysVersion() >= version) return [];
+    const lacking = this.#others().filter((id) => (this.#heard.get(id)?.keys ?? 0) < version);
+    return [{ machine: 'keys', version, lacking, isHeld: true }];
+  }
+
+  #buildOf(id: string): Pick<Announcement, 'held' | 'machines'> {
+    const { machine, self } = this.#deps;
+    return id === self ? machine.release.announced : (this.#heard.get(id) ?? {});
   }
 
   #others(): readonly string[] {

@@ -10,7 +10,7 @@
 //
 // The gate is on the member, so it also holds the calls of workers and those over HTTP. Once it has
 // opened for a machine, it stays open.
-import { type CodePrints, isTransactionalIn } from '../../../cluster/rules/index.ts';
+import { type CodePrints, isTransactionalIn, versionIn } from '../../../cluster/rules/index.ts';
 import type { DefinedPart } from '../core/defined-part.ts';
 import type { Conversions } from './conversions.ts';
 import { NEVER, type SupervisionDeps } from './dependencies.ts';
@@ -83,7 +83,7 @@ export class StartGate {
   #isStarting(part: DefinedPart): boolean {
     const { conversions, isNewMember, node, peers, self, starts, trials } = this.#deps;
     const { name, supervised } = part;
-    if (!part.waitsForStart) return false;
+    if (!part.waitsForStart || this.#isHeld(part)) return false;
     if (supervised?.isTransactional === false && conversions.isBlocked(name)) return false;
     if (trials.failureOf(name) !== undefined || starts.hasTried(name)) return false;
     const status = node.status();
@@ -92,6 +92,13 @@ export class StartGate {
     }
     const isFirst = supervised === undefined ? isNewMember() : !supervised.isTransactional;
     return isFirst && status.leader !== undefined && this.#mayAllHave(name);
+  }
+
+  /** True if this member itself does not agree to the start. A conversion needs newer keys. */
+  #isHeld({ supervised, supported }: DefinedPart): boolean {
+    const { hold, offered } = this.#deps.machine.release;
+    if (hold.isOn && supervised?.isTransactional === false) return true;
+    return versionIn(offered, supported) < supported[1];
   }
 
   /** False in the situations in which no trial begins. The member logs each of them elsewhere. */

@@ -29,11 +29,13 @@ import {
 import { DueTimers } from './due-timers.ts';
 import { EarlySnapshots } from './early-snapshots.ts';
 import { LeaderTransfers } from './leader-transfers.ts';
+import { MissingMachines } from './missing-machines.ts';
 import { Notices } from './notices.ts';
 import { OutboxRequests } from './outbox-requests.ts';
 import { OutboxWatch } from './outbox-watch.ts';
 import { patchRefusal } from './patch-refusal.ts';
 import { type Announcements, PeerVersions } from './peer-versions.ts';
+import { ReleaseSteps } from './release-steps.ts';
 import { Repairs } from './repairs.ts';
 import { SoundStates } from './sound-states.ts';
 import { StartGate } from './start-gate.ts';
@@ -72,6 +74,8 @@ export class Supervisor implements ClusterObserver {
   readonly startGate: StartGate;
   readonly requests: OutboxRequests;
   readonly snapshots: EarlySnapshots;
+  readonly missing: MissingMachines;
+  readonly steps: ReleaseSteps;
   readonly #conversions: Conversions;
   readonly #options: SupervisorOptions;
   readonly #deps: SupervisionDeps;
@@ -148,6 +152,8 @@ export class Supervisor implements ClusterObserver {
     };
     this.#starts = new VersionStarts(all);
     this.startGate = new StartGate({ ...all, starts: this.#starts });
+    this.missing = new MissingMachines(all);
+    this.steps = new ReleaseSteps(deps, this.#peers);
     machine.observer = this;
     node.on('role', () => this.#noteRole());
     this.#noteRole();
@@ -155,6 +161,8 @@ export class Supervisor implements ClusterObserver {
 
   /** Why this member is not ready, as far as its machines are concerned. */
   get obstacle(): string | undefined {
+    const { suspicion } = this.#deps.machine.release;
+    if (suspicion !== undefined) return suspicion.message;
     return this.startGate.obstacle ?? this.#conversions.obstacle ?? this.states.obstacle;
   }
 
@@ -181,7 +189,7 @@ export class Supervisor implements ClusterObserver {
       this.#isCaughtUp = true;
       // Later entries were not committed at the start, and a leader may have replaced them since.
       this.#historyUpTo = Math.min(this.#historyUpTo, node.status().applied);
-      this.#peers.announce();
+      if (machine.machines.length > 0) this.#peers.announce();
       for (const { name } of machine.inForce) this.#checks.hurry(name);
       this.#wakeup.wake();
     });
@@ -211,7 +219,8 @@ export class Supervisor implements ClusterObserver {
       const differs = !supervised.may.answer || this.#comparisons.hasDiffered(supervised.name);
       const reasons: GuardReason[] = differs ? ['machine-differs'] : [];
       if (supervised.measured?.fault !== undefined) reasons.push('machine-unsaved');
-      if (this.#outboxes.isStuck(supervised.machine.outbox)) reasons.push('messages-stuck');
+      if (this.#deps.machine.missing.includes(supervised.name)) reasons.push('machine-missing');
+      else if (this.#outboxes.isStuck(supervised.machine.outbox)) reasons.push('messages-stuck');
       return reasons;
     });
   }
@@ -219,10 +228,11 @@ export class Supervisor implements ClusterObserver {
   /** Why this leader does not log the command. */
   refusalOf(command: unknown): CoxswainError | undefined {
     if (!isCustomCall(command)) return undefined;
-    const supervised = this.#deps.machine.find(command.machine);
-    if (supervised === undefined) return undefined;
-    if (!supervised.may.answer) return this.failureOf(supervised) ?? supervised.distrust();
     const isPatch = kindOfCall(command.call) === 'patch';
+    const supervised = this.#deps.machine.find(command.machine);
+    const lack = this.missing.refusalOfCall(command.machine, isPatch);
+    if (lack !== undefined || supervised === undefined) return lack;
+    if (!supervised.may.answer) return this.failureOf(supervised) ?? supervised.distrust();
     return isPatch ? this.patchRefusalOf(supervised) : this.#conversions.refusalOf(supervised);
   }
 
@@ -388,6 +398,14 @@ export class Supervisor implements ClusterObserver {
     this.changed('raised', index);
   }
 
+  removed(machine: string, index: number): void {
+    // The snapshot lets the log drop the machine's data too.
+    this.snapshots.commanded(index);
+    this.#repairs.forget(machine);
+    this.#options.versionsChanged();
+    this.#wakeup.wake();
+  }
+
   wake(): void {
     this.#wakeup.wake();
   }
@@ -415,7 +433,10 @@ export class Supervisor implements ClusterObserver {
     const always = Math.min(
       this.snapshots.step(),
       this.#conversions.step(status),
-      this.#transfers.step(status, this.#conversions.betterLeader(status)),
+      this.#transfers.step(
+        status,
+        this.#conversions.betterLeader(status) ?? this.missing.betterLeader(status),
+      ),
     );
     const isTroubled = ({ may, name }: SupervisedMachine) =>
       !may.answer || this.#comparisons.isUnequal(name);
@@ -423,6 +444,7 @@ export class Supervisor implements ClusterObserver {
     const waiting = troubled.filter((name) => !this.#repairs.isUnderWay(name));
     const additionsMs = this.additions.step();
     const timersMs = this.#timers.step(status);
+    this.missing.step();
     return Math.min(
       always,
       additionsMs,

@@ -111,6 +111,13 @@ describe('the verdict', () => {
     expect(found.title).toBe('Version 2 of the machine bank waits for a and c');
   });
 
+  test('names the versions that wait for an operator', () => {
+    const waitingVersions = [{ machine: 'bank', version: 2, lacking: [], isHeld: true }];
+    const found = verdict({ live: [leader(), follower('b', { waitingVersions }), follower('c')] });
+    expect(found.title).toBe('The release holds version 2 of bank');
+    expect(found.todo).toContain('coxswain activate');
+  });
+
   test('of a page over one follower says what that one knows, and no more', () => {
     const found = verdict({ live: [follower('b')] });
     expect(found).toMatchObject({ level: 'unknown', title: 'b follows a' });

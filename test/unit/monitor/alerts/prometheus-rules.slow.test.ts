@@ -158,6 +158,15 @@ const cases: readonly RulesTest[] = [
     alert_rule_test: expecting('machine-faulty', { '1m': { member: 'b' } }),
   },
   {
+    name: 'machine-missing fires for its own reason alone',
+    interval: '15s',
+    input_series: [
+      series('health_reason', 'member="a",reason="machine-slow"', '1x9'),
+      series('health_reason', 'member="b",reason="machine-missing"', '1x9'),
+    ],
+    alert_rule_test: expecting('machine-missing', { '1m': { member: 'b' } }),
+  },
+  {
     name: 'messages-stuck fires for its own reason alone',
     interval: '15s',
     input_series: [

@@ -4,10 +4,12 @@ import { Random } from '../../../../src/testkit/simulator/plan/random.ts';
 import type { State } from '../history.ts';
 import type { HostProcess } from '../world/host-process.ts';
 import { defineBilling } from './billing.ts';
+import { Guest, type GuestCalls } from './guest.ts';
 import { defineShop, defineVersions, type ShopCalls, type ShopContents } from './shop.ts';
 
 interface Machines {
   readonly shop?: ShopCalls;
+  readonly guest?: GuestCalls;
   readonly tally?: { add(): Promise<number> };
   readonly counter?: { propose(command: 1): Promise<{ readonly result: number }> };
 }
@@ -27,7 +29,9 @@ export function machinesOf(process: HostProcess): OwnMachines {
   const parts = {
     build,
     hasIndex: world.has('index'),
-    hasReleases: world.plan.events.some(({ kind }) => kind === 'release'),
+    hasReleases: world.plan.events.some(
+      ({ kind }) => kind === 'release' || kind === 'held-release',
+    ),
     trueMs: () => loop.now(),
     onStep: () => world.has('slow-steps') && process.block('steps', STEP_MS),
     onMigration: () => world.has('slow-migration') && process.block('migration', migrationMs),
@@ -36,6 +40,7 @@ export function machinesOf(process: HostProcess): OwnMachines {
     ...(world.has('machine') && { shop: defineShop(parts) }),
     ...(world.has('second-machine') && { tally: defineVersions(TALLY, build, () => undefined) }),
     ...(world.has('billing') && { billing: defineBilling(process) }),
+    ...(build.guest && { guest: build.guest === 'defined' ? Guest : null }),
     ...(world.has('hand-written') && { counter: () => counterOf(process) }),
   };
 }

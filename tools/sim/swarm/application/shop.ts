@@ -15,6 +15,8 @@ export interface Build {
   readonly edit: number;
   /** Adds the message `email` without a new version. */
   readonly hasEmail: boolean;
+  /** How the build declares the machine that comes and goes. Default: not at all. */
+  readonly guest?: 'defined' | 'null' | undefined;
 }
 
 export interface NewOrder {

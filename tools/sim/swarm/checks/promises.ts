@@ -8,6 +8,7 @@ import * as data from './data.ts';
 import * as jobs from './jobs.ts';
 import * as leadership from './leadership.ts';
 import * as recovery from './recovery.ts';
+import * as rollbacks from './rollbacks.ts';
 import * as sickness from './sick-members.ts';
 
 export const PROMISES: Readonly<Record<string, Check>> = {
@@ -18,6 +19,8 @@ export const PROMISES: Readonly<Record<string, Check>> = {
   'live-query': data.liveQueryFollows,
   'version-waits': data.versionWaits,
   'version-starts': data.versionStarts,
+  'version-is-held': rollbacks.versionIsHeld,
+  'machine-can-leave': rollbacks.machineCanLeave,
   'purge-reaches-all': data.purgeReachesAll,
   'purge-date': data.purgeDateHolds,
   undo: data.undoRestores,

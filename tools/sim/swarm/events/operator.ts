@@ -7,6 +7,7 @@ import type { Kind } from '../plans/plan.ts';
 import { Host } from '../world/host.ts';
 import { memberOf } from '../world/member-options.ts';
 import type { World } from '../world/world.ts';
+import { guestMachine, heldRelease } from './rollbacks.ts';
 import type { Handlers, Strike } from './strike.ts';
 
 /** Each job takes long. */
@@ -31,6 +32,8 @@ export function operatorHandlers() {
     };
   return {
     release: inTurn(release),
+    'held-release': inTurn((strike) => heldRelease(strike, rollOut)),
+    'guest-machine': inTurn((strike) => guestMachine(strike, rollOut)),
     'toggle-archive': inTurn(toggleArchive),
     'add-member': inTurn(addMember),
     'remove-member': inTurn(removeMember),

@@ -36,6 +36,7 @@ export const FEATURES = [
   'preferred-leaders',
   'read-leases',
   'billing',
+  'held-versions',
 ] as const;
 
 const PLAIN = [''] as const;
@@ -44,6 +45,8 @@ const FILES = ['log', 'snapshot', 'vote'] as const;
 /** What operators and users do, with the variants of each action. No action excuses an outage. */
 export const ACTIONS = {
   release: ['edit', 'new-message', 'new-version', 'abandoned-version'],
+  'held-release': ['rolled-back', 'activated'],
+  'guest-machine': ['comes-back', 'removed'],
   'add-member': PLAIN,
   'remove-member': PLAIN,
   'replace-member': PLAIN,
@@ -134,6 +137,9 @@ export const BY_PROFILE_ONLY: readonly (Feature | Kind)[] = [
   'false-arrivals',
   'preferred-leaders',
   'read-leases',
+  'held-versions',
+  'held-release',
+  'guest-machine',
 ];
 
 /** Tests and mutants rely on the plans of smaller seeds. A search begins far above this one. */
@@ -147,6 +153,8 @@ export const PREFERRED: readonly string[] = ['a', 'b'];
 /** These kinds concern the whole cluster, and ignore their target. */
 export const CLUSTER_WIDE: readonly Kind[] = [
   'release',
+  'held-release',
+  'guest-machine',
   'add-member',
   'toggle-archive',
   'idle',

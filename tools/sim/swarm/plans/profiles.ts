@@ -265,6 +265,17 @@ const CHOICES = {
     kinds: ['crash', 'restart', 'freeze', 'isolate', 'lost-disk', 'clock-step', 'release', 'purge'],
     kindCount: [3, 5],
   },
+  rollbacks: {
+    ...NARROW,
+    sizes: [1, 3, 3, 3],
+    always: ['held-versions', 'second-machine'],
+    often: ['machine', 'workers', 'snapshot-parts', 'frequent-snapshots', 'quick-replace'],
+    required: [['held-release', 'guest-machine']],
+    kinds: ['crash', 'restart', 'lost-disk', 'isolate', 'transfer-to', 'purge'],
+    eventCount: [1, 5],
+    durationsMs: [100, 1000, 3000, 8000],
+    stormMs: 50_000,
+  },
 } satisfies Record<string, Choices>;
 
 export type Profile = keyof typeof CHOICES | 'gray';
@@ -277,6 +288,7 @@ export const BY_NAME_ONLY: readonly Profile[] = [
   'leases',
   'congestion',
   'billing',
+  'rollbacks',
 ];
 /** Another profile here would change the profile of most seeds. */
 const IN_TURN = PROFILES.filter((profile) => !BY_NAME_ONLY.includes(profile));

@@ -32,7 +32,7 @@ export interface WorldSetup {
   /** Replaces all tuning of the members. */
   readonly member?: Pick<
     ClusterOptions,
-    'node' | 'readLeaseMs' | 'replaceAfterMs' | 'snapshotParts'
+    'holdVersions' | 'node' | 'readLeaseMs' | 'replaceAfterMs' | 'snapshotParts'
   >;
   /** How long the next request or response of a worker is under way. */
   readonly workerDelayMs?: () => number;

@@ -44,6 +44,7 @@ function tuningOf(world: Environment): NonNullable<WorldSetup['member']> {
   return {
     replaceAfterMs: world.has('quick-replace') ? 1000 : undefined,
     readLeaseMs: world.has('read-leases') ? READ_LEASE_MS : undefined,
+    holdVersions: world.has('held-versions'),
     snapshotParts: world.has('snapshot-parts') ? 4 : 1,
     node: {
       minFreeBytes: MIN_FREE_BYTES,
