@@ -21,10 +21,11 @@ describe.skipIf(!has('postgres', 'sqlite'))('a first copy', () => {
     let [now, pages, batches] = [0, 0, 0];
     const apply: typeof sink.apply = async (batch, signal) => {
       const isChange = batch.changes.some(({ table }) => table === 'busy');
+      const isCopying = JSON.parse(batch.progress).some(({ table }) => table === 'big');
       if (batch.changes.some(({ table }) => table === 'big')) pages++;
-      else if (isChange && batch.progress.includes('big')) batches++;
+      else if (isChange && isCopying) batches++;
       now += isChange ? 100 : 10;
-      if (batch.progress.includes('big')) await from.run('insert into busy default values');
+      if (isCopying) await from.run('insert into busy default values');
       return sink.apply(batch, signal);
     };
     const clock = { ...systemClock, now: () => now };
