@@ -60,8 +60,12 @@ export class SchemaWriter {
     if (column.type === 'generated' && this.#isNative) {
       return `${start} generated always as (6 * 7) stored`;
     }
-    if (column.type === 'checked' && this.#side === 'target')
-      return `${start} check (${name} < 1000)`;
+    if (column.type === 'checked' && this.#side === 'target') {
+      // MySQL names a check after its table, and refuses that name if it is too long.
+      const isLong = this.#kind === 'mysql' && table.name.length > 56;
+      const constraint = isLong ? ` constraint check_${table.id}_${column.id}` : '';
+      return `${start}${constraint} check (${name} < 1000)`;
+    }
     if (column.type.endsWith('serial') && this.#kind !== 'sqlite') {
       const isPostgres = this.#kind === 'postgres';
       return `${start} ${isPostgres ? 'generated always as identity' : 'not null auto_increment'}`;
