@@ -18,6 +18,7 @@ const DATABASES = 'test/databases/**/*.test.ts';
 const VERSIONED_RULES = [
   'test/released/{first-rules.slow,kept-tables.slow,outbox,tracker.slow,transactional.slow}.test.ts',
   'test/cluster/{declared-shape,large-map-indexes,outbox-control}.slow.test.ts',
+  'test/cluster/{dates-and-ids,idempotency}.slow.test.ts',
   'test/unit/machines/defined/{large-map-{indexes,ranges},nested-updates,outbox-revised}.test.ts',
 ];
 

@@ -103,7 +103,7 @@ test('dates and delays fire in order, after snapshots, restarts and a migration'
   expect(said(/diverged|machine.*differs/)).toEqual([]);
 });
 
-test('skipping a month costs no more than 20 seconds, and workers go on', async () => {
+test('a skipped month sets fewer timers than 20 seconds do, and workers go on', async () => {
   const { act, box, clock, consume, fired, run, workers } = await open({ workers: 2 });
   await consume();
   const watch = box('w1').done.watch();

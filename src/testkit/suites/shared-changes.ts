@@ -42,7 +42,8 @@ export class SharedChanges {
   }
 
   tick(machine: TransactionalMachine, context: ApplyContext): void {
-    const dueMs = machine.nextDeadlineMs() ?? Number.POSITIVE_INFINITY;
-    if (dueMs <= context.timeMs) this.apply(machine, MIGRATE, context);
+    const { timeMs, wallMs = timeMs } = context;
+    const dueMs = machine.nextDeadlineMs(wallMs - timeMs) ?? Number.POSITIVE_INFINITY;
+    if (dueMs <= timeMs) this.apply(machine, MIGRATE, context);
   }
 }

@@ -18,20 +18,26 @@ const First = defineMachine({
 });
 const NO_OVERDRAFT = { constraints: { cents: (cents) => cents >= 0 } };
 
-async function release(parts, samples = {}) {
+async function release(parts, samples = {}, Earlier = First) {
   const Second = defineMachine({
-    ...partsOf(First),
-    previous: First,
+    ...partsOf(Earlier),
+    previous: Earlier,
     transactional: true,
     ...parts,
   });
   const commands = [First.call('schedule', 5)];
-  const cases = releaseSuite(First, Second, { commands, results: { pay: () => 1 }, ...samples });
+  const cases = releaseSuite(Earlier, Second, { commands, results: { pay: () => 1 }, ...samples });
   for (const { run } of cases) await run();
 }
 
 test('releaseSuite reports a pending timer that breaks a new constraint', async () => {
   await expect(release(NO_OVERDRAFT)).rejects.toThrow(/the timer 'debit' throws .*"cents"/);
+});
+
+test('releaseSuite also fires a timer for a date', async () => {
+  const schedule = (_, cents, { at, wallMs }) => void at(wallMs + 86_400_000, 'debit', cents);
+  const Dated = defineMachine({ ...partsOf(First), commands: { schedule } });
+  await expect(release(NO_OVERDRAFT, {}, Dated)).rejects.toThrow(/the timer 'debit' throws/);
 });
 
 test('releaseSuite accepts a timer that throws in both builds, or on purpose', async () => {

@@ -8,7 +8,7 @@ const ROWS: readonly Row[] = [
     'worker-reaches-a-machine-without-a-schema',
     'any command from a worker reaches apply, and can stop every member',
     'src/http/gateway.ts',
-    'if (served !== undefined && !principal.sharesFolder) requireSchema(machine, served);',
+    'if (served !== undefined) requireSchema(machine, served);',
     '',
   ],
   [

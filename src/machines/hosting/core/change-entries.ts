@@ -48,7 +48,8 @@ export function signCall({ call, machine }: CustomCall, by: string, checksum?: n
 
 export function roleOfCommand(bytes: Uint8Array, at: number): CommandRole | undefined {
   if (beginsCustomCall(bytes, at)) return 'call';
-  if (begins(bytes, at, PAUSE_START) || begins(bytes, at, PURGE_START)) return 'barrier';
+  if (begins(bytes, at, PAUSE_START)) return 'barrier';
+  if (begins(bytes, at, PURGE_START)) return 'barrier';
   return begins(bytes, at, CHANGES_START) ? 'changes' : undefined;
 }
 
