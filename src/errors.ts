@@ -186,6 +186,8 @@ export type ErrorCode =
    * node stops.
    *
    * - `unknown`: Start this member with the release that the other members run.
+   * - `not-applied`: Only this call has failed. Its version is not active yet, or no member has the
+   *   code of its machine.
    */
   | 'ERR_VERSION_UNSUPPORTED'
   /**

@@ -130,10 +130,11 @@ describe('options', () => {
 });
 
 describe('the data directory', () => {
-  test('is locked, and still refuses a build without its machine', async () => {
+  test('is locked, and still refuses a build that misspells its machine', async () => {
     const { fill, start } = world();
     await fill();
-    const lacking = start('a', { machines: {} });
+    const misspelt = defineMachine({ state: () => ({}), commands: {} });
+    const lacking = start('a', { machines: { misspelt } });
     await expect(lacking).rejects.toMatchObject({ code: 'ERR_VERSION_UNSUPPORTED' });
     expect(await limitIn(await start('a'))).toBe(7);
     const second = start('a', { openStorage: remote() });

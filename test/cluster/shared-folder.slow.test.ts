@@ -216,6 +216,19 @@ test("every process has the rights of the member's own code, whatever the tokens
   expect((await other.live('.cluster')).get('note')).toBe(1);
 });
 
+test('a process may lack a defined machine, unless it adds another one', async () => {
+  const { join } = await sharedFolder();
+  const first = await join({ machines: { bank: Bank } });
+  await first.machines.bank.pay({ to: 'ann', cents: 5n });
+  await expect(join({ machines: { bnak: Bank } })).rejects.toThrow('misspelt');
+  const earlier = await join({ machines: {} });
+  await first.close();
+  await earlier.keys('app').set('key', 1);
+  const later = await join({ machines: { bank: Bank } });
+  await earlier.close();
+  expect(await later.machines.bank.balance('ann')).toBe(5n);
+});
+
 test('a process that lacks a machine version in force never takes over', async () => {
   const { join, logged } = await sharedFolder();
   const first = await join({ machines: { bank: Bank } });

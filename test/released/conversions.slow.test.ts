@@ -124,6 +124,14 @@ describe('a member without a record of the earlier build', () => {
     await expectConverted(await start('new', tillOf(library), { name: 'new' }));
   });
 
+  test('is restored at version 17 if the release is held', async () => {
+    const { members, root, start } = await stored();
+    await recover(join(root, 'killed'), join(root, 'new'), { cluster: 'new', ...members[0] });
+    const held = await start('new', tillOf(library), { name: 'new', holdVersions: true });
+    expect(await held.machines.box.pay(9)).toBe(CENTS - 10);
+    expect(keysVersionOf(held)).toBe(17);
+  });
+
   test.each([
     [1, new RegExp(`^${CENTS - 10}$`)],
     [2, /suspended.*'pay', which differs/],

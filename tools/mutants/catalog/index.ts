@@ -39,6 +39,7 @@ import { RECORDER } from './recorder.ts';
 import { RELEASES } from './releases.ts';
 import { REQUESTS_MUTANTS } from './requests.ts';
 import { RESUMPTION } from './resumption.ts';
+import { ROLLBACKS } from './rollbacks.ts';
 import { SESSIONS } from './sessions.ts';
 import { SHARED_FOLDER } from './shared-folder.ts';
 import { SITES } from './sites.ts';
@@ -63,6 +64,7 @@ export const CATALOG: readonly Mutant[] = [
   ...IDENTITY,
   ...LISTED,
   ...HEALING,
+  ...ROLLBACKS,
   ...MACHINES,
   ...RELEASES,
   ...LARGE_MAP,
