@@ -28,6 +28,8 @@ export interface Standing {
   readonly term: number;
   readonly isLeader: boolean;
   readonly residentMib: number;
+  /** The most CPU time between two timers since the last request. A busy host does not raise it. */
+  readonly blockedMs: number;
 }
 
 /** What the quiet caller has seen since it was last asked. */
@@ -38,7 +40,7 @@ export interface QuietWrites {
 }
 
 const MAX_FILES = 1024;
-const MAX_SESSIONS = 200;
+const MAX_SESSIONS = 100;
 const WRITE_EVERY_MS = 100;
 
 const { journals, member, role, secret, urls }: DrillSettings = JSON.parse(process.argv[2] ?? '');
@@ -69,12 +71,19 @@ async function runMember(own: NonNullable<typeof member>): Promise<void> {
   ] as const;
   const addDevice = async (_: unknown, at: number) =>
     (await cluster.sync?.devices.add(`till-${at}`, { grants }))?.secret;
+  let [usage, blockedMs] = [process.cpuUsage(), 0];
+  setInterval(() => {
+    const { system, user } = process.cpuUsage(usage);
+    [usage, blockedMs] = [process.cpuUsage(), Math.max(blockedMs, (system + user) / 1000)];
+  }, 10);
   const answer = async (request: DrillRequest) => {
     if (request.type === 'devices')
       return Promise.all(Array.from({ length: request.count }, addDevice));
     const { role, term = 0 } = cluster.node?.status() ?? {};
     const residentMib = Math.round(process.memoryUsage.rss() / 2 ** 20);
-    return { term, isLeader: role === 'leader', residentMib } satisfies Standing;
+    const standing: Standing = { term, isLeader: role === 'leader', residentMib, blockedMs };
+    blockedMs = 0;
+    return standing;
   };
   answerParent(answer, () => cluster.close());
 }

@@ -74,7 +74,10 @@ class OverloadDrill extends Harness<DrillSettings, DrillRequest> {
     const after = await this.#standings();
     const { count, failures, longestMs } = await quiet.ask<QuietWrites>({ type: 'writes' });
     const mib = Math.max(...after.map(({ residentMib }) => residentMib));
-    const figures = `${count} quiet writes, the longest ${longestMs} ms; ${mib} MiB`;
+    const turnMs = Math.round(Math.max(...after.map(({ blockedMs }) => blockedMs)));
+    const figures =
+      `${count} quiet writes, the longest ${longestMs} ms; ` +
+      `the longest turn ${turnMs} ms of CPU time; ${mib} MiB`;
     console.log(`${burst}: ${JSON.stringify(outcomes)}; ${figures}`);
     const termOf = (all: readonly Standing[]) => Math.max(...all.map(({ term }) => term));
     return [

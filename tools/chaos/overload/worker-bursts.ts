@@ -76,7 +76,7 @@ async function grantLeases(cluster: GreedyWorker['cluster']): Promise<Outcomes> 
 
 /** Each client opens a session with its first write. The drill's members have a low limit. */
 function openSessions({ access }: GreedyWorker): Promise<Outcomes> {
-  return outcomesOf(600, async () => {
+  return outcomesOf(300, async () => {
     const client = await connect(access);
     const writes = [{ namespace: 'large', key: 'session', content: new Uint8Array(1) }];
     await client.propose({ type: 'write', writes }).finally(() => client.close());
