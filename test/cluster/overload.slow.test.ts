@@ -95,6 +95,16 @@ test('an input has the same limit as JSON and from a worker, and none in the pro
   }
 });
 
+test('a worker may pass as many numbers and fields as JSON has', async () => {
+  const { machines, url } = await shopWith();
+  const { count } = (await open({ urls: url, machines })).machines.shop;
+  expect(await count(Array(300_000).fill(0))).toBe(300_000);
+  const dictionary = (length) =>
+    Object.fromEntries([['length', length], ...times(length - 1, (at) => [`k${at}`, 0])]);
+  expect(await count(dictionary(2 ** 16))).toBe(2 ** 16);
+  await expect(count(dictionary(2 ** 16 + 1))).rejects.toThrow(/65536 entries/);
+});
+
 test('exports that arrive together take turns', async () => {
   const { member, url } = await shopWith();
   await member.keys('flags').set('beta', true);

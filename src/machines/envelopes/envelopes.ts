@@ -63,6 +63,8 @@ export const REFUSED = 2;
 export const RETURNED_BIGINT = 3;
 
 const SMALL_BIGINT = 2n ** 64n;
+/** A longer input travels as bytes, for which a member has the same limits as for JSON. */
+const MAX_PLAIN_ITEMS = 2048;
 
 /** Stands in a query where a command has `since`. */
 export const QUERY = 0;
@@ -260,9 +262,9 @@ function isIdempotencyKey(value: unknown): boolean {
 }
 
 /** Returns a plain value that shares nothing with `value`. Throws `UnsupportedValue`. */
-export function wrap(value: unknown, root: string, allowsGuards: boolean = false): unknown {
-  const copy = plainCopy(value);
-  return copy === NOT_PLAIN ? encodeValue(value, root, { allowsGuards }) : copy;
+export function wrap(value: unknown, root: string, isInput: boolean = false): unknown {
+  const copy = plainCopy(value, isInput ? MAX_PLAIN_ITEMS : Number.POSITIVE_INFINITY);
+  return copy === NOT_PLAIN ? encodeValue(value, root, { allowsGuards: isInput }) : copy;
 }
 
 /** Returns a value that the state may keep and change. Throws for what `wrap` did not return. */

@@ -8,8 +8,11 @@ export const NOT_PLAIN: unique symbol = Symbol('not plain');
 /** It bounds the search for shared references, and the depth, which the default codec limits. */
 const MAX_OBJECTS = 24;
 
-/** Returns a deep copy, or `NOT_PLAIN`. The choice is the same on every member. */
-export function plainCopy(value: unknown, seen?: object[]): unknown {
+/**
+ * Returns a deep copy, or `NOT_PLAIN`, which it also does for an array or object with more than
+ * `maxItems`. The choice is the same on every member.
+ */
+export function plainCopy(value: unknown, maxItems: number, seen?: object[]): unknown {
   switch (typeof value) {
     case 'string':
       return isSafeText(value) ? value : NOT_PLAIN;
@@ -18,36 +21,39 @@ export function plainCopy(value: unknown, seen?: object[]): unknown {
     case 'undefined':
       return value;
     case 'object':
-      return value === null ? null : copyObject(value, seen ?? []);
+      return value === null ? null : copyObject(value, maxItems, seen ?? []);
     default:
       return NOT_PLAIN;
   }
 }
 
-function copyObject(value: object, seen: object[]): unknown {
+function copyObject(value: object, maxItems: number, seen: object[]): unknown {
   if (seen.length === MAX_OBJECTS || seen.includes(value)) return NOT_PLAIN;
   seen.push(value);
   const prototype: unknown = Object.getPrototypeOf(value);
   if (Array.isArray(value))
-    return prototype === Array.prototype ? copyArray(value, seen) : NOT_PLAIN;
+    return prototype === Array.prototype ? copyArray(value, maxItems, seen) : NOT_PLAIN;
   if (prototype !== Object.prototype || Object.getOwnPropertySymbols(value).length > 0)
     return NOT_PLAIN;
   const copy: Record<string, unknown> = {};
-  for (const key of Object.getOwnPropertyNames(value)) {
+  const keys = Object.getOwnPropertyNames(value);
+  if (keys.length > maxItems) return NOT_PLAIN;
+  for (const key of keys) {
     if (key === '__proto__' || !isSafeText(key)) return NOT_PLAIN;
     const property = Object.getOwnPropertyDescriptor(value, key) as PropertyDescriptor;
     if (property.enumerable !== true || property.writable === undefined) return NOT_PLAIN;
-    const item = plainCopy(property.value, seen);
+    const item = plainCopy(property.value, maxItems, seen);
     if (item === NOT_PLAIN) return NOT_PLAIN;
     copy[key] = item;
   }
   return copy;
 }
 
-function copyArray(value: readonly unknown[], seen: object[]): unknown {
+function copyArray(value: readonly unknown[], maxItems: number, seen: object[]): unknown {
+  if (value.length > maxItems) return NOT_PLAIN;
   const copy: unknown[] = [];
   for (const each of value) {
-    const item = plainCopy(each, seen);
+    const item = plainCopy(each, maxItems, seen);
     if (item === NOT_PLAIN) return NOT_PLAIN;
     copy.push(item);
     // A hole reads as undefined, and an array with holes may be billions of items long.
