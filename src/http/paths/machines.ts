@@ -103,7 +103,7 @@ function resultResponse(
   }
 }
 
-/** A query needs no key. The header may have the key in quotes, as a structured field (RFC 9651). */
+/** A query needs no key. The key may be in quotes, as in a structured field (RFC 9651). */
 function idempotencyOf({ request }: ApiExchange, named: NamedCall): CommandOptions {
   const header = request.headers['idempotency-key'];
   if (header === undefined || !named.isCommand) return {};

@@ -113,7 +113,7 @@ export interface GivenContext<
   readonly wallMs: number;
   /**
    * `at(date, name, input)` is like `after`, but takes a `Date` or ms since 1970. The timer never
-   * fires before `wallMs` has reached that date, even if a clock is set. A past date is due at once.
+   * fires before `wallMs` has reached that date, even if a clock is set. A past date is due now.
    */
   readonly at: D;
   /**
@@ -237,8 +237,8 @@ export interface MachineDefinition<S, C, Q> {
   /** The messages that `context.enqueue` takes, with their retries and what follows their end. */
   readonly outbox?: MessageHandlers<NoInfer<S>> | undefined;
   /**
-   * How long the result of a call with an `idempotencyKey` is kept, in ms. A change applies to later
-   * calls, and needs no version. Default: that of `previous`, or a day.
+   * How long the result of a call with an `idempotencyKey` is kept, in ms. A change applies to
+   * later calls, and needs no version. Default: that of `previous`, or a day.
    */
   readonly idempotencyTtlMs?: number | undefined;
   /** The newest version that this code supports. Default: the one after `previous`, or 1. */

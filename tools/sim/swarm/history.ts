@@ -1,6 +1,6 @@
 // What a run has observed, as plain data. The checks in `checks` read nothing else. All times are
 // the true simulated time in ms, whatever a host's clock shows.
-import type { BillingHistory } from './application/billing.ts';
+import type { BillingHistory } from './application/bills.ts';
 import type { ShopContents } from './application/shop.ts';
 import type { Fault, Kind, Plan, PlannedEvent } from './plans/plan.ts';
 

@@ -5,32 +5,8 @@ import type { CoxswainError } from '../../../../src/errors.ts';
 import type { CommandOptions, GivenContext, MessageDone } from '../../../../src/index.ts';
 import type { HostProcess } from '../world/host-process.ts';
 import type { World } from '../world/world.ts';
+import type { Bill, BillRequest } from './bills.ts';
 import { defineVersions } from './shop.ts';
-
-interface BillRequest {
-  readonly key: string;
-  readonly cents: number;
-}
-
-/** One run of the command. */
-export interface Bill extends BillRequest {
-  readonly id: string;
-  readonly timeMs: number;
-  readonly trueMs: number;
-  readonly dateMs: number;
-  /** The `wallMs` of each run of its timer. */
-  closedMs: readonly number[];
-  doneCount: number;
-  isCancelled: boolean;
-}
-
-export interface BillingHistory {
-  /** `answer` is the ID of a bill, or the code of a refusal. */
-  readonly answers: (BillRequest & { startMs: number; endMs: number; answer: string })[];
-  /** The handlers that were given another ID than their command had chosen. */
-  readonly wrongIds: string[];
-  final?: { readonly bills: readonly Bill[]; readonly wallMs: number };
-}
 
 interface BillingCalls {
   bill(request: BillRequest, options: CommandOptions): Promise<string>;

@@ -1,5 +1,6 @@
 // The promises about idempotency keys, timers for dates, and chosen or cancelled message IDs.
-import { type Bill, RECORD_TTL_MS } from '../application/billing.ts';
+import { RECORD_TTL_MS } from '../application/billing.ts';
+import type { Bill } from '../application/bills.ts';
 import type { History } from '../history.ts';
 import { type Finding, seconds } from './check.ts';
 import { isRolledBack, mayBeLost } from './excuses.ts';
