@@ -15,8 +15,8 @@ const ROWS: readonly Row[] = [
     'outdated-process-joins',
     'a process that lacks a machine version in force looks healthy, and can never take over',
     'src/cluster/shared-directory/option-prints.ts',
-    'requireMachines(supportedBy(settings), active);',
-    '',
+    '!missing.includes(version)',
+    'false',
   ],
   [
     'relayed-caller-is-local',
