@@ -70,7 +70,7 @@ function asFirstLeftOut(line: string, at: number): string {
 /** What a restore contains, and what its operator must expect. */
 export function previewLines(preview: RestorePreview): readonly string[] {
   const { archivedUpTo, backup, last, logFiles, next, purgedAt } = preview;
-  const { messagesHandedOut = 0, passedOver = [] } = preview;
+  const { messagesHandedOut, passedOver = [] } = preview;
   return [
     `backup      ${printable(backup.path)}, up to entry ${backup.index}`,
     `log files   ${logFiles}`,
@@ -79,7 +79,10 @@ export function previewLines(preview: RestorePreview): readonly string[] {
       ? [`left out    entries ${last.index + 1} to ${archivedUpTo}`]
       : []),
     ...(next === undefined ? [] : entryLines(next).map(asFirstLeftOut)),
-    ...(messagesHandedOut > 0
+    ...(messagesHandedOut === undefined
+      ? ['messages    not counted; --dry-run counts those handed out after the target']
+      : []),
+    ...(messagesHandedOut
       ? [`messages    ${messagesHandedOut} handed out after the target; their effects remain`]
       : []),
     ...passedOver.slice(0, SHOWN_PROBLEMS).map((problem) => `passed over ${printable(problem)}`),

@@ -33,7 +33,8 @@ export interface RestorePreview {
   readonly passedOver?: readonly string[];
   /**
    * How many messages consumers got after the target, as far as the archive shows. Their effects
-   * remain. Undefined if the count has failed, which `passedOver` then says.
+   * remain. Undefined if the count has failed, which `passedOver` then says, and after `recover`
+   * from an object store.
    */
   readonly messagesHandedOut?: number;
 }
@@ -64,7 +65,7 @@ export async function previewWithProgress(
   const archive = await openTarget(folder, target, onFetched);
   if (archive === undefined) throw noArchive('a preview', folder);
   try {
-    return await previewOf(archive, await archive.cutAt(target));
+    return await previewOf(archive, await archive.cutAt(target), true);
   } finally {
     await archive.release();
   }
@@ -89,7 +90,12 @@ export async function openTarget(
   throw noArchive(source === undefined ? 'a restore to a point in time' : 'a source', from);
 }
 
-export async function previewOf(archive: Archive, cut: ArchiveCut): Promise<RestorePreview> {
+/** The count of messages reads all later files, which only a dry run fetches from a store. */
+export async function previewOf(
+  archive: Archive,
+  cut: ArchiveCut,
+  isDryRun = false,
+): Promise<RestorePreview> {
   const { backup, last: index } = cut;
   const { entries } = archive;
   let atMs = appliedAt(backup.snapshot).wallMs;
@@ -101,7 +107,8 @@ export async function previewOf(archive: Archive, cut: ArchiveCut): Promise<Rest
   const [next] = await entries.tryRead(index + 1, index + 2);
   const purgedAt = await findPurge(archive, index);
   // What lies after the target must not keep anybody from restoring.
-  const [count] = await Promise.allSettled([countHandedOut(archive, cut)]);
+  const counts = isDryRun || !archive.listing.source.isRemote || index === entries.last;
+  const [count] = await Promise.allSettled([counts ? countHandedOut(archive, cut) : undefined]);
   const failures = count.status === 'rejected' ? [count.reason] : [];
   return {
     backup: { path: backup.path, index: backup.snapshot.index },
@@ -110,7 +117,8 @@ export async function previewOf(archive: Archive, cut: ArchiveCut): Promise<Rest
     next: next && dumped(next, msgpack()),
     archivedUpTo: entries.last,
     purgedAt,
-    ...(count.status === 'fulfilled' && { messagesHandedOut: count.value }),
+    ...(count.status === 'fulfilled' &&
+      count.value !== undefined && { messagesHandedOut: count.value }),
     passedOver: [
       ...archive.passedOver,
       ...failures.map((error) => `the count of later messages: ${messageOf(error)}`),
