@@ -9,6 +9,7 @@ import {
   checkAtOnce,
   checkDefinition,
   createBinder,
+  createStandIn,
   DEFINITION,
   type DefinedMachine,
   findDroppedRules,
@@ -20,6 +21,7 @@ import {
   type MessageHandlers,
   type MessageTypes,
   type MigrationCheck,
+  provideStandIns,
   QUERY,
   type QueryContext,
   type QueryHandlers,
@@ -200,6 +202,7 @@ export function defineMachine(definition: unknown): unknown {
       checkAtOnce(name, handler, input),
     );
   };
+  provideStandIns(createStandIn);
   const create = () => new TransactionalMachine(checked, commandReader);
   return { version, create, call, on: createBinder(checked), [DEFINITION]: checked };
 }

@@ -196,6 +196,8 @@ export {
 } from './machine/recorded-machine.ts';
 export { type ChangedRow, pathFilter } from './machine/row-changes.ts';
 export { callsIn, MAX_SHARED_CALLS, repliesIn, sharedCallOf } from './machine/shared-call.ts';
+export { createStandIn } from './machine/stand-in.ts';
+export { loadStandIns, newStandIn, provideStandIns } from './machine/stand-in-loader.ts';
 export { TransactionalMachine } from './machine/transactional-machine.ts';
 export type { CallToRun, Postponed, RecordedCall, Turn } from './machine/turn.ts';
 export { isRunDiscarded, readsNone, touchedRowsOf } from './recorder/read-watch.ts';

@@ -66,6 +66,8 @@ export class MachineFiles implements MachineArchive {
     const files = this.#files;
     const stored = files.hasStore ? await files.readJson(RECORDS, FORMAT, isRecordFile) : undefined;
     this.#records = stored?.machines ?? [];
+    const loading = this.#machine.loadFor(this.#records.map(({ name }) => name));
+    if (loading !== undefined) await loading;
     for (const record of this.#records) {
       const { code: earlier, deletedFields, inForce, isHandWritten, isRemoved, name } = record;
       const kept = isHandWritten ? undefined : this.#machine.keep(name);

@@ -38,7 +38,7 @@ import {
   type ShorteningMachine,
   SnapshotDeferred,
 } from '../../abilities/index.ts';
-import { type AnyDefinedMachine, STALE } from '../../index.ts';
+import { type AnyDefinedMachine, loadStandIns, STALE } from '../../index.ts';
 import { CallEvaluator } from '../calls/call-evaluator.ts';
 import { readSnapshot, writeSnapshot } from '../state/cluster-snapshot.ts';
 import { MachineQuota, type MemoryGauge, type StateSize } from '../state/machine-quota.ts';
@@ -224,6 +224,12 @@ export class ClusterMachine
     return this.defined.find((part) => part.name === name);
   }
 
+  /** Await it before `keep` gets one of these names. Returns undefined if nothing is loaded. */
+  loadFor(names: readonly string[]): Promise<void> | undefined {
+    const isKnown = (name: string) => this.machines.some((part) => part.name === name);
+    return names.every(isKnown) ? undefined : loadStandIns();
+  }
+
   /** The part for a stored defined machine. Undefined if a hand-written one has its name. */
   keep(name: string): DefinedPart | undefined {
     if (this.machines.some((part) => part.name === name)) return this.definedPart(name);
@@ -245,7 +251,7 @@ export class ClusterMachine
       return this.definedPart(command.machine)?.commit(command.set, context);
     }
     if (isStageCommand(command) && context.machineVersion >= KV_SINCE.transactions) {
-      return this.#stage(command, context);
+      return andThen(this.loadFor([command.machine]), () => this.#stage(command, context));
     }
     if (command?.type === 'hold-timers' && context.machineVersion >= KV_SINCE.standIns) {
       return this.find(command.machine)?.note({
@@ -527,6 +533,7 @@ export class ClusterMachine
     this.stages.clear();
     this.changes.reportAll();
     await readSnapshot(this.#progressing(all), {
+      prepare: (versions) => this.loadFor(versions.map(([name]) => name)),
       versions: (versions) => {
         for (const [name, , kind] of versions) if (kind === undefined) this.keep(name);
         this.#require(versions);

@@ -36,6 +36,7 @@ import {
   type MachineReply,
   MIGRATE,
   nameOfCall,
+  newStandIn,
   REWRITE,
   repliesIn,
   replyOfStep,
@@ -59,7 +60,6 @@ import { EarlierBuild } from './earlier-build.ts';
 import { beginState } from './index-builds.ts';
 import { MachineContext } from './machine-context.ts';
 import { lacksVersion } from './require-machine.ts';
-import { createStandIn } from './stand-in.ts';
 import { SupervisedMachine, type SupervisedMachineDeps } from './supervised-machine.ts';
 import { takeOver } from './take-over.ts';
 import type { VersionStage, VersionStages } from './version-stages.ts';
@@ -100,7 +100,7 @@ export class DefinedPart implements MachinePart {
 
   /** Throws ERR_INVALID_OPTION for a machine whose first state is not accepted. */
   constructor(name: string, given: AnyDefinedMachine | undefined, deps: DefinedPartDeps) {
-    const definition = given ?? createStandIn();
+    const definition = given ?? newStandIn();
     const sample = definition.create() as Instance;
     if ('runner' in sample) requireOwnRelease(`machines.${name}`, sample as object);
     this.name = name;

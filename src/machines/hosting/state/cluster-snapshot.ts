@@ -17,6 +17,8 @@ const MACHINE = 'machine/';
 const CHANGES = 'changes/';
 
 export interface SnapshotReaders {
+  /** Is awaited before `versions`, if the snapshot has machines. */
+  readonly prepare?: (versions: MachineVersions) => Promise<void> | undefined;
   readonly versions: (versions: MachineVersions) => void;
   readonly keys: (chunks: AsyncIterable<Uint8Array>) => unknown;
   readonly machine: (
@@ -69,8 +71,12 @@ export async function readSnapshot(
   for (let name = await parts.next(); name !== undefined; name = await parts.next()) {
     const bytes = parts.chunks();
     const json = async () => JSON.parse(`${await readAtLeast(bytes, Number.POSITIVE_INFINITY)}`);
-    if (name === 'versions') readers.versions(await json());
-    else if (name === 'keys') await readers.keys(joined(undefined, bytes));
+    if (name === 'versions') {
+      const versions: MachineVersions = await json();
+      const preparing = readers.prepare?.(versions);
+      if (preparing !== undefined) await preparing;
+      readers.versions(versions);
+    } else if (name === 'keys') await readers.keys(joined(undefined, bytes));
     else if (name === 'notes') {
       for (const [machine, notes] of await json()) readers.notes(machine, notes);
     } else {

@@ -1,11 +1,8 @@
 // The definition with which a member keeps a defined machine that its build lacks. It has no
 // functions, and treats every version as deleted, so it only applies logged changes.
-import {
-  type AnyDefinedMachine,
-  checkDefinition,
-  DEFINITION,
-  TransactionalMachine,
-} from '../../index.ts';
+import { checkDefinition, DEFINITION } from '../definition/check-definition.ts';
+import type { AnyDefinedMachine } from '../definition/definition.ts';
+import { TransactionalMachine } from './transactional-machine.ts';
 
 /** The highest version that `defineMachine` accepts. */
 const LAST_VERSION = 0xffff;
