@@ -8,7 +8,7 @@ import { backgroundClock, systemClock } from './system-clock.ts';
 
 type TurnClock = Pick<Clock, 'soon'>;
 
-interface Turn {
+interface SpentTime {
   number: number;
   spentMs: number;
 }
@@ -19,13 +19,13 @@ const MIN_SHARE_MS = 5;
 const NOTICED_MS = 1;
 
 /** An entry is collected with its clock. Simulated processes have a clock each. */
-const TURNS = new WeakMap<TurnClock, Turn>();
+const TURNS = new WeakMap<TurnClock, SpentTime>();
 
 /** The budget as one kind of work sees it. */
 export class TurnBudget {
   readonly #clock: TurnClock;
-  readonly #turn: Turn;
-  readonly #own: Turn = { number: 0, spentMs: 0 };
+  readonly #turn: SpentTime;
+  readonly #own: SpentTime = { number: 0, spentMs: 0 };
 
   constructor(clock: TurnClock) {
     this.#clock = clock === backgroundClock ? systemClock : clock;

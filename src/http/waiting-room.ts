@@ -7,13 +7,13 @@ import { hasCode } from '../lib/error-helpers.ts';
 import { HttpError, type OutgoingResponse, type Reservation } from './common/index.ts';
 import type { Gateway } from './gateway.ts';
 
-interface Waiter {
+interface WaitingRequest {
   readonly parts: { readonly clock: Clock; readonly closing: AbortSignal };
   readonly reservation: Reservation;
 }
 
-interface Asker extends Waiter {
-  readonly parts: Waiter['parts'] & { readonly gateway: Pick<Gateway, 'intake'> };
+interface Asker extends WaitingRequest {
+  readonly parts: WaitingRequest['parts'] & { readonly gateway: Pick<Gateway, 'intake'> };
   readonly reader: { count(bytes: number): void };
 }
 
@@ -29,7 +29,7 @@ export function tooBusy(): HttpError {
 }
 
 async function untilRoom(
-  { parts: { clock, closing }, reservation }: Waiter,
+  { parts: { clock, closing }, reservation }: WaitingRequest,
   dueMs: number,
 ): Promise<void> {
   for (;;) {
@@ -70,7 +70,10 @@ export async function answerInRoom<T>(
 }
 
 /** Repeats an export of a machine's state while that machine is busy with other exports. */
-export async function exportInTurn<T>(waiter: Waiter, attempt: () => Promise<T>): Promise<T> {
+export async function exportInTurn<T>(
+  waiter: WaitingRequest,
+  attempt: () => Promise<T>,
+): Promise<T> {
   const { clock, closing } = waiter.parts;
   for (const dueMs = clock.now() + MAX_WAIT_MS.file; ; await untilRoom(waiter, dueMs)) {
     try {
@@ -96,7 +99,10 @@ export class FileTurns {
   #running = 0;
 
   /** `work` gets a reservation that counts nothing, since its turn is what limits its memory. */
-  async run<W extends Waiter, T>(exchange: W, work: (exchange: W) => Promise<T>): Promise<T> {
+  async run<W extends WaitingRequest, T>(
+    exchange: W,
+    work: (exchange: W) => Promise<T>,
+  ): Promise<T> {
     const { parts, reservation } = exchange;
     const uncounted = { ...reservation, hasRoom: () => true, hold: () => undefined };
     for (const dueMs = parts.clock.now() + MAX_WAIT_MS.file; ; ) {
@@ -112,7 +118,7 @@ export class FileTurns {
     }
   }
 
-  async #enter({ parts: { clock } }: Waiter, dueMs: number): Promise<void> {
+  async #enter({ parts: { clock } }: WaitingRequest, dueMs: number): Promise<void> {
     if (this.#running < MAX_FILES) return void this.#running++;
     await new Promise<void>((resolve, reject) => {
       const begin = () => resolve(cancel());

@@ -135,7 +135,7 @@ test('a metric that cannot be read is left out, and another error gives 500', as
   expect((await ask(url, 'GET /metrics')).status).toBe(500);
 });
 
-test('a file is opened again after a shortage of descriptors, but after no other error', async () => {
+test('a file is opened again after a shortage of descriptors, and only then', async () => {
   const codes = ['EMFILE', 'ENFILE', undefined, 'EIO'];
   const opening = async () => {
     const code = codes.shift();

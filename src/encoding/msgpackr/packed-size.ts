@@ -11,7 +11,7 @@ export interface PackedSize {
 }
 
 const RECORD = 0x72;
-/** These extensions describe the list or value after them: a record, a set, and a reference's id. */
+/** These extensions describe the value after them: a record, a set, and a reference's id. */
 const PREFIXES: readonly number[] = [RECORD, 0x73, 0x69];
 /** For the tokens from 0xc0 on: how many bytes give a length, and how many more always follow. */
 const LENGTH_BYTES = [
