@@ -1,7 +1,7 @@
 // Timers for dates, messages with an ID of their own, and a command's cancellation of a message.
 import { defineMachine, partsOf } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { withKeysVersion } from '../support/cluster/earlier-keys.ts';
 import { releasing } from '../support/cluster/releasing.ts';
 
@@ -13,6 +13,8 @@ class SetClock extends ManualClock {
     return super.wallMs() + this.aheadMs;
   }
 }
+
+const onNext = vi.fn();
 
 const Box = defineMachine({
   state: () => ({ fired: [], done: [] }),
@@ -30,9 +32,12 @@ const Box = defineMachine({
       attempts: 1,
       done({ done }, { id, input }, context) {
         done.push(id);
-        if (input?.next) done.push(context[input.next[0]](...input.next.slice(1)));
+        if (!input?.next) return;
+        done.push(context[input.next[0]](...input.next.slice(1)));
+        onNext();
       },
     },
+    receipt: {},
   },
   queries: { fired: ({ fired }) => fired, done: ({ done }) => done },
 });
@@ -140,6 +145,40 @@ test('a message has the chosen ID, which no different message can take', async (
   expect(seen).toEqual(['invoice/7']);
 });
 
+test('a result that is sent again does not end a later message with its ID', async () => {
+  const { act, clock, heal, isolate, workers } = await open();
+  const next = ['enqueue', 'mail', { run: 3 }, { id: 'x' }];
+  await act(
+    ['enqueue', 'mail', { run: 1 }, { id: 'x' }],
+    ['enqueue', 'mail', { run: 2, next }, { id: 'y' }],
+  );
+  // The worker gets no reply to the exchange that ends both messages, and hands out the third.
+  onNext.mockImplementationOnce(() => isolate('w1'));
+  const runs = [];
+  workers[0].consume('box', 'mail', ({ run }) => void runs.push(run));
+  await clock.advance(7000);
+  heal();
+  await clock.advance(5000);
+  expect(runs).toEqual([1, 2, 3]);
+});
+
+test('done gives a new ID to what it enqueues, even if its own ID was used before', async () => {
+  const { act, clock, deploy, member, run, said, workers } = await open();
+  const runs = [];
+  for (let round = 0; round < 2; round++) {
+    await act(['enqueue', 'mail', { next: ['enqueue', 'receipt', 0] }, { id: 'sync' }]);
+    for (const id of 'abc') await run(member(id).node.takeSnapshot());
+    await deploy('abc', Box);
+    const consumer = workers[0].consume('box', 'mail', () => undefined);
+    await clock.advance(1000);
+    await run(consumer.stop());
+  }
+  workers[0].consume('box', 'receipt', (_, { id }) => void runs.push(id));
+  await clock.advance(1000);
+  expect(new Set(runs).size).toBe(2);
+  expect(said(/diverged|differs/)).toEqual([]);
+});
+
 test('done cannot lose a message by giving it its own ID', async () => {
   const { act, consume, member, run } = await open();
   const input = { next: ['enqueue', 'mail', undefined, { id: 'own' }] };
@@ -147,7 +186,7 @@ test('done cannot lose a message by giving it its own ID', async () => {
   await act(['enqueue', 'mail', input, { id: 'own' }]);
   expect(await consume()).toEqual([]);
   const { value } = await run(member('a').deadMessages('box').list().next());
-  expect(value.error.message).toMatch(/no other message/);
+  expect(value.error.message).toMatch(/no other message.*the message that is ending/);
 });
 
 test('a command cancels a waiting message atomically, which frees its key', async () => {

@@ -96,8 +96,8 @@ export function applyEffect(
     addDeadTimer(messages, entry, timer, errorOf(error as RecordedError));
   } else if (effect[0] === CANCEL_MESSAGE) cancelMessage(messages, entry, effect[1]);
   else if (effect[0] === ENQUEUE) {
-    const [, id, name, key, input] = effect;
-    addMessage(messages, entry, id, { name, key, input: kept(input) }, entry.index);
+    const [, id, name, key, input, cause] = effect;
+    addMessage(messages, entry, id, { name, key, input: kept(input), cause }, entry.index);
   } else timers.add(effect[1], effect[2], kept(effect[3]), effect[4], effect[0] === SET_DATE);
 }
 

@@ -82,7 +82,14 @@ export const KEEP_REPLY = 6;
 export type RecordedEffect =
   | readonly [type: 0 | 4, dueMs: number, name: string, input: unknown, cause: string | undefined]
   | readonly [type: 1, timer: number]
-  | readonly [type: 2, id: string, name: string, key: string | undefined, input: unknown]
+  | readonly [
+      type: 2,
+      id: string,
+      name: string,
+      key: string | undefined,
+      input: unknown,
+      cause?: string,
+    ]
   | readonly [type: 3, timer: number, cause: string]
   | readonly [type: 5, id: string]
   | readonly [type: 6, key: IdempotencyKey, ttlMs: number];

@@ -11,7 +11,7 @@ import type { GivenContext } from '../definition/definition.ts';
 import type { EnqueueOptions } from '../definition/outbox-types.ts';
 import { cancelDeadTimer, isIdOfDeadTimer } from '../effects/outbox/dead-timers.ts';
 import type { NewMessage } from '../effects/outbox/message-blocks.ts';
-import { causeOfEntry, causeOfTimer } from '../effects/outbox/message-id.ts';
+import { causeOfEffect, causeOfEnd, causeOfEntry } from '../effects/outbox/message-id.ts';
 import { MessageStore } from '../effects/outbox/message-store.ts';
 import { cancelMessage, enqueue } from '../effects/outbox/outbox.ts';
 import { PendingTimers } from '../effects/timers.ts';
@@ -143,13 +143,15 @@ export class StepEffects {
       throw new CoxswainError('ERR_COMMAND_TOO_LARGE', this.#named(message));
     }
     if (this.messages.lastNumber === 0) indexScope()?.admit(this.#named(`the message '${name}'`));
-    const message = { name, key, input };
-    if (options?.id !== undefined) this.#requireOwnId(options.id, message);
+    const chosenId = options?.id;
+    if (chosenId !== undefined) this.#requireOwnId(chosenId, { name, key, input });
     const source = this.#nextSource(entry, `message ${name}`);
+    const cause = chosenId && source && causeOfEffect(source[0], name, source[1]);
     const { lastNumber } = this.messages;
-    const id = enqueue(this.messages, entry, message, source, options?.id);
+    const id = enqueue(this.messages, entry, { name, key, input, cause }, source, chosenId);
+    const effect = [RECORDED.ENQUEUE, id, name, key, input] as const;
     const isAdded = this.messages.lastNumber > lastNumber;
-    if (isAdded) this.listener?.happened([RECORDED.ENQUEUE, id, name, key, input]);
+    if (isAdded) this.listener?.happened(cause === undefined ? effect : [...effect, cause]);
     return id;
   });
 
@@ -162,7 +164,7 @@ export class StepEffects {
     const kept = this.#kept('timer', name, input);
     // A machine without an outbox stores the cause too, because a later version may get one.
     const source = this.#nextSource(this.#entry as ApplyContext, `timer ${name}`);
-    const cause = source && causeOfTimer(source[0], name, source[1]);
+    const cause = source && causeOfEffect(source[0], name, source[1]);
     const id = this.timers.add(dueMs, name, kept, cause, method === 'at');
     const type = method === 'at' ? RECORDED.SET_DATE : RECORDED.SET_TIMER;
     this.listener?.happened([type, dueMs, name, kept, cause]);
@@ -181,13 +183,15 @@ export class StepEffects {
     this.#requireUpgrade('the id of context.enqueue');
     const other = this.messages.find(id);
     if (other === undefined) return;
-    const isEnding = this.#cause === `done ${id}` || this.#cause === `failed ${id}`;
+    const isEnding =
+      this.#cause === causeOfEnd('done', other) || this.#cause === causeOfEnd('failed', other);
     const isEqual =
       other.name === name &&
       other.key === key &&
       isDeepStrictEqual(unwrap(other.input), unwrap(input));
     if (isEqual && !isEnding && !other.isCancelled) return;
-    const accepted = 'an ID that no other message in the outbox has';
+    const ending = isEnding ? ', which includes the message that is ending' : '';
+    const accepted = `an ID that no other message in the outbox has${ending}`;
     throw invalidOption(this.#named('context.enqueue: id'), id, accepted);
   }
 

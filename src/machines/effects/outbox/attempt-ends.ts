@@ -33,6 +33,8 @@ export function endAttempt(step: OutboxStep, consumer: string, end: AttemptEnd):
   if (isRevised && typeof id === 'string' && message?.id !== id) message = store.find(id);
   if (message?.consumer !== consumer || message.attempts !== attempt) return;
   const { number } = message;
+  // A result that is sent again may be that of an earlier message with this chosen ID.
+  if (message.cause !== undefined && number !== sentNumber) return;
   if (message.isCancelled) return remove(step, number);
   const kind = step.kindOf(message.name);
   if (how === 'done' || (how === 'unsaved' && kind.done === undefined)) {

@@ -3,7 +3,8 @@
 // A block is a list in MessagePack: the last number that was given out, the term of the last
 // exchange, a list of leases, and a list of messages. Each of those is the list of its fields, in
 // the order of the tables below. Messages are in the order of their numbers. A message that only
-// the first rules have touched omits `REVISED_FIELDS`, so that 0.3.0 can read it.
+// the first rules have touched omits `REVISED_FIELDS`, so that 0.3.0 can read it. Only a message
+// with a chosen ID has `cause`.
 import { MsgpackReader, MsgpackWriter } from '../../../encoding/msgpack/index.ts';
 import { frameError } from '../../../lib/bytes.ts';
 import type { MessageError } from '../../definition/outbox-types.ts';
@@ -20,7 +21,7 @@ export type MessageOutcome = readonly [
 /** Marks the dead letter of a timer. */
 export type TimerOutcome = readonly [how: 'timer', cause: string | undefined];
 
-export type NewMessage = Pick<StoredMessage, 'input' | 'key' | 'name'>;
+export type NewMessage = Pick<StoredMessage, 'cause' | 'input' | 'key' | 'name'>;
 
 /** It never changes, so a snapshot only has to keep a reference. */
 export interface StoredMessage {
@@ -49,6 +50,8 @@ export interface StoredMessage {
   readonly outcome: MessageOutcome | TimerOutcome | undefined;
   /** True if it was cancelled while it runs, and its consumer has not yet confirmed that. */
   readonly isCancelled: boolean;
+  /** Only if its ID was chosen, and so may be used again: stands for the step that has added it. */
+  readonly cause?: string | undefined;
 }
 
 /** A consumer has one only while it holds messages. */
@@ -87,16 +90,19 @@ const MESSAGE_FIELDS = [
   'error',
 ] as const;
 const REVISED_FIELDS = ['turn', 'outcome', 'isCancelled'] as const;
-const REVISED_DEFAULTS = [0, undefined, false] as const;
-const ALL_FIELDS = [...MESSAGE_FIELDS, ...REVISED_FIELDS] as const;
+const USUAL_FIELDS = [...MESSAGE_FIELDS, ...REVISED_FIELDS] as const;
+const ALL_FIELDS = [...USUAL_FIELDS, 'cause'] as const;
+/** The values of the fields after `MESSAGE_FIELDS`, where a row omits them. */
+const DEFAULTS = [0, undefined, false, undefined] as const;
 
 /** A block ends once its messages take this much memory. */
 const BLOCK_BYTES = 512 * 1024;
 /** What V8 needs for a message with its id, and for its places in the store. */
 const MESSAGE_BYTES = 490;
 
-export function sizeOfMessage({ error, input, key, outcome }: StoredMessage): number {
-  return MESSAGE_BYTES + bytesOf(input) + bytesOf(key) + bytesOf(error) + bytesOf(outcome);
+export function sizeOfMessage({ cause, error, input, key, outcome }: StoredMessage): number {
+  const bytes = MESSAGE_BYTES + (cause === undefined ? 0 : bytesOf(cause));
+  return bytes + bytesOf(input) + bytesOf(key) + bytesOf(error) + bytesOf(outcome);
 }
 
 export function hasRevisedFields({ isCancelled, outcome, turn }: StoredMessage): boolean {
@@ -113,8 +119,7 @@ export function* writeBlocks(all: OutboxBlock): Generator<Uint8Array, void> {
       yield writer.write([all.lastNumber, all.term, leases, rows]);
       [leases, rows, bytes] = [[], [], 0];
     }
-    const fields = hasRevisedFields(message) ? ALL_FIELDS : MESSAGE_FIELDS;
-    rows.push(fields.map((field) => message[field]));
+    rows.push(fieldsOf(message).map((field) => message[field]));
     bytes += sizeOfMessage(message);
   }
   yield writer.write([all.lastNumber, all.term, leases, rows]);
@@ -132,9 +137,15 @@ export function readBlock(bytes: Uint8Array): OutboxBlock {
   };
 }
 
+function fieldsOf(message: StoredMessage): readonly (keyof StoredMessage)[] {
+  if (message.cause !== undefined) return ALL_FIELDS;
+  return hasRevisedFields(message) ? USUAL_FIELDS : MESSAGE_FIELDS;
+}
+
 function completed(row: unknown): unknown {
-  const isShort = Array.isArray(row) && row.length === MESSAGE_FIELDS.length;
-  return isShort ? [...row, ...REVISED_DEFAULTS] : row;
+  if (!Array.isArray(row)) return row;
+  const isShort = row.length === MESSAGE_FIELDS.length || row.length === USUAL_FIELDS.length;
+  return isShort ? [...row, ...DEFAULTS.slice(row.length - MESSAGE_FIELDS.length)] : row;
 }
 
 function recordsOf<T>(rows: unknown, fields: readonly string[]): T[] {

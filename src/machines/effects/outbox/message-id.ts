@@ -7,12 +7,13 @@
 // The rule: an ID is a hash of the cause of the message, its name, its position among the messages
 // with that name and cause, its key and its input. A command's cause is its entry, in its cluster
 // and machine. The cause of `done` or `failed` is the message that has ended. A timer stores the
-// cause of the step that has set it.
+// cause of the step that has set it. So does a message with a chosen ID, since others may have had
+// that ID.
 //
 // An ID has the form of a UUID of version 8 (RFC 9562), which many services ask for.
 import { hash } from 'node:crypto';
 import type { ApplyContext } from '../../../contracts/index.ts';
-import type { NewMessage } from './message-blocks.ts';
+import type { NewMessage, StoredMessage } from './message-blocks.ts';
 
 /** In `openCluster`, the context of an entry also says in which cluster and machine it runs. */
 export type PlacedContext = ApplyContext & { readonly origin?: string };
@@ -23,8 +24,13 @@ export function causeOfEntry(entry: PlacedContext): string {
   return `${index} ${term} ${timeMs} ${wallMs} ${origin}`;
 }
 
-export function causeOfTimer(cause: string, name: string, position: number): string {
+/** The cause that a timer stores, or a message with a chosen ID. */
+export function causeOfEffect(cause: string, name: string, position: number): string {
   return hash('sha256', `${textOf(cause)}${textOf(name)}${position}`, 'base64url');
+}
+
+export function causeOfEnd(how: 'done' | 'failed', { cause, id }: StoredMessage): string {
+  return `${how} ${cause ?? id}`;
 }
 
 export function messageIdOf(cause: string, position: number, message: NewMessage): string {

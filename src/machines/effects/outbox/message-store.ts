@@ -344,6 +344,7 @@ function hashOf({ message, seed }: MessageNode): number {
   if (hasRevisedFields(message)) {
     hash = foldValue(foldValue(mix(hash, message.turn), message.outcome), message.isCancelled);
   }
+  if (message.cause !== undefined) hash = foldValue(hash, message.cause);
   return Math.imul(hash, hash | 1);
 }
 

@@ -80,6 +80,7 @@ export function addMessage(
     turn,
     outcome: undefined,
     isCancelled: false,
+    cause: message.cause,
   });
 }
 

@@ -4,6 +4,7 @@ import type { CheckedMessage, NamedFunction } from '../../definition/check-defin
 import { unwrap } from '../../envelopes/envelopes.ts';
 import { indexScope, type StepRule } from '../../values/large-map/index-scope.ts';
 import type { StoredMessage } from './message-blocks.ts';
+import { causeOfEnd } from './message-id.ts';
 import type { MessageStore } from './message-store.ts';
 import { serveOperator } from './operator-requests.ts';
 import { exchange, keepLeases } from './outbox.ts';
@@ -57,13 +58,14 @@ export function serveOutbox(
     isRevised: supports('revisedOutbox'),
     hasRecordedErrors: fireTimer !== undefined && supports('recordedErrors'),
     runTimer: (letter) => fireTimer?.(letter),
-    run({ id, input, key, name }, [how, value]) {
+    run(message, [how, value]) {
+      const { id, input, key, name } = message;
       const run = kindOf(name)[how];
       if (run === undefined) return undefined;
       const field = how === 'done' ? 'result' : 'error';
       const given = () => ({ id, key, input: unwrap(input), [field]: unwrap(value) });
       const wrapped = [id, key, input, value];
-      const cause = `${how} ${id}`;
+      const cause = causeOfEnd(how, message);
       return fire({
         name: `${name}.${how}`,
         run,
