@@ -1,5 +1,6 @@
 // A clock that stands still until a test moves it, so that no test needs to sleep.
 import type { Cancel, Clock } from '../contracts/index.ts';
+import { wrongArgument } from '../lib/check-arguments.ts';
 
 interface Timer {
   readonly dueMs: number;
@@ -68,6 +69,7 @@ export class ManualClock implements Clock {
    * in between.
    */
   async advance(ms: number): Promise<void> {
+    checkTime('advance', ms);
     const target = this.#nowMs + ms;
     await this.settle();
     for (;;) {
@@ -88,6 +90,7 @@ export class ManualClock implements Clock {
    * the timers that were due then fire late, and leases expire.
    */
   async skip(ms: number): Promise<void> {
+    checkTime('skip', ms);
     await this.settle();
     this.#nowMs += Math.max(0, ms - WAKING_MS);
     await this.advance(Math.min(ms, WAKING_MS));
@@ -149,6 +152,12 @@ export class ManualClock implements Clock {
     }
     return low;
   }
+}
+
+/** With `NaN` as its time, the clock would fire the timers of a cluster for ever. */
+function checkTime(method: string, ms: unknown): void {
+  if (typeof ms !== 'number' || Number.isNaN(ms))
+    throw wrongArgument(`${method}: ms`, ms, 'a number');
 }
 
 /** Real files and sockets can make progress meanwhile. */
