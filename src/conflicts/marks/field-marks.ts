@@ -8,7 +8,13 @@
 // That conclusion is wrong if the other side's vector grew without a merge of fields: an earlier
 // release, or another resolver, lets one whole version win. A doubt names the writes of which that
 // may be true. A mark in a doubted range never removes a field in silence.
-import type { Dot, HybridTime, Stamp } from '../../versions/index.ts';
+import {
+  type Dot,
+  type HybridTime,
+  hybridTimeMs,
+  nextHybridTime,
+  type Stamp,
+} from '../../versions/index.ts';
 import { covers } from '../../versions/internal.ts';
 import { isEqual, isFields, isItems } from '../json.ts';
 
@@ -42,6 +48,8 @@ export interface MarkedObject {
 
 /** What a mark is to the other side of a merge. The greater, the more reason to keep it. */
 export const NEWS = { known: 0, doubted: 1, perhaps: 2, certain: 3 } as const;
+
+const MAX_INHERITED_MS = 3_600_000;
 
 /** Marks a value that was written over `before`. The parts that differ from it get `own`. */
 export function markChanges(
@@ -97,6 +105,24 @@ export function compareMarks(a: FieldMark, b: FieldMark): number {
   if (a.hlc !== b.hlc) return a.hlc < b.hlc ? -1 : 1;
   if (a.site !== b.site) return a.site < b.site ? -1 : 1;
   return a.revision - b.revision;
+}
+
+/** No write inherits such a time, which would decide the conflicts of its object until that date. */
+export function isFarAhead({ hlc }: FieldMark, of: Stamp): boolean {
+  return hlc > of.hlc && hybridTimeMs(hlc) - hybridTimeMs(of.hlc) > MAX_INHERITED_MS;
+}
+
+/**
+ * A merge relies on a write being later than the writes that it replaces. The time of its version
+ * may not be, if the clocks of the sites differ.
+ */
+export function markAfter(stamp: Stamp, isVague: boolean, before?: MarkedPart): FieldMark {
+  let latest = stamp.hlc;
+  for (const mark of before === undefined ? [] : marksIn(before)) {
+    if (mark.hlc > latest && !isFarAhead(mark, stamp)) latest = mark.hlc;
+  }
+  const own = markOf(stamp, isVague);
+  return latest === stamp.hlc ? own : { ...own, hlc: nextHybridTime(latest, 0) };
 }
 
 export function markOf({ dot, hlc }: Stamp, isVague: boolean): FieldMark {

@@ -22,6 +22,7 @@ import {
   type Doubt,
   type FieldMark,
   isDoubted,
+  isFarAhead,
   type MarkedObject,
   type MarkedPart,
   marksIn,
@@ -168,7 +169,7 @@ class MarkMerge {
   #areBothDropped(ofX: FieldMark, ofY: FieldMark): boolean {
     if (ofX.isVague || ofY.isVague || mayShareHistory(ofX, ofY)) return false;
     // A write from a clock that was far ahead may have gone by a write with an earlier time.
-    if (ofX.hlc > this.#b.stamp.hlc || ofY.hlc > this.#a.stamp.hlc) return false;
+    if (isFarAhead(ofX, this.#b.stamp) || isFarAhead(ofY, this.#a.stamp)) return false;
     return newsOfMark(ofX, this.#b) === NEWS.known && newsOfMark(ofY, this.#a) === NEWS.known;
   }
 
