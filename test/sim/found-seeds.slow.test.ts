@@ -28,3 +28,11 @@ test("the response to a device's overtaken request tells the present grants", as
 test('a restored peer lacks a write although its own lost version has replaced it', async () => {
   expect((await simulateSites(drawPlan(153100076, true))).broken).toBeUndefined();
 });
+
+test('a removed field does not fall back to a value that a slow clock has replaced', async () => {
+  expect((await simulateMerges(drawPlan(96000089, true))).broken).toBeUndefined();
+});
+
+test('a purge before version 18 keeps a deletion that is still in the history', async () => {
+  expect((await simulateSites(drawUnequalPlan(96000268, false))).broken).toBeUndefined();
+});
