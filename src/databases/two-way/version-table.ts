@@ -49,7 +49,7 @@ export function reuseColumn(isPrimary: boolean): string {
 }
 
 /** An expression for a column of the table's own entry. */
-export function ofTable(tab: string, column: string): string {
+function ofTable(tab: string, column: string): string {
   return `(select ${column} from ${VERSIONS} where tab = ${tab} and key_hash = '')`;
 }
 
