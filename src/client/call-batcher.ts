@@ -14,6 +14,7 @@ import {
   FENCE,
   MAX_CALLS,
   type OpenedSession,
+  QUERY,
   RETURNED,
   type WireCall,
   type WireReply,
@@ -186,8 +187,10 @@ export class CallBatcher {
       Math.max(1, Math.min(longestMs, Math.max(leftMs - MARGIN_MS, leftMs / 2))),
     );
     const { floor = 0, id: session = 0, proof } = this.session ?? {};
+    const { dueMs, kind, timeoutMs } = batch[0] as RemoteCall;
+    const waitedMs = Math.max(0, Math.floor(sentMs - (dueMs - timeoutMs)));
     const { endpoint, replies } = this.#link.sendHedged(
-      { waitMs, session, proof, floor, calls },
+      { waitMs, session, proof, floor, calls, ...(kind === QUERY && { waitedMs }) },
       this.#listenerFor(batch),
     );
     this.#batches.add(batch);

@@ -145,3 +145,35 @@ test('a file is opened again after a shortage of descriptors, and only then', as
   expect(await awaitDescriptor('spare', opening)).toBe('file');
   await expect(awaitDescriptor('spare', opening)).rejects.toThrow('EIO');
 });
+
+test.each([
+  [
+    'a worker',
+    ({ machines, url }) => open({ urls: url, machines }).then((w) => w.machines.shop.sum),
+  ],
+  [
+    'a worker of 0.8.0',
+    async ({ url }) =>
+      () =>
+        askUntilAnswered(url),
+  ],
+])('the query of %s keeps its place among other callers of that query', async (_, connect) => {
+  const setup = await shopWith(40);
+  const { seen, shop } = setup;
+  const sum = await connect(setup);
+  let isOver = false;
+  const others = times(15, async () => {
+    while (!isOver && seen.runs < 90) await shop.sum();
+  });
+  const place = await sum();
+  isOver = true;
+  await Promise.all(others);
+  expect(place).toBeLessThan(60);
+});
+
+async function askUntilAnswered(url) {
+  for (;;) {
+    const [[kind, reply]] = await sendCalls(url, queriesOf(1, 'sum'));
+    if (kind !== DEFERRED) return reply[1];
+  }
+}

@@ -2,6 +2,9 @@
 // the response is long enough, the token has no room, or they have only waited for this member's
 // time. The worker then gets the answers so far, and sends the other queries again. So a member
 // that is working through a burst is never silent, and the worker sends no copies to other members.
+//
+// The first query of a request keeps its place, or it might never reach the front of a long line.
+// The others go to the back, so that a burst does not hold up other callers.
 import type { Cancel } from '../../contracts/index.ts';
 import { pause } from '../../host/index.ts';
 import { hasCode } from '../../lib/error-helpers.ts';
@@ -22,14 +25,23 @@ export class BatchQueries {
   #controller: AbortController | undefined;
   #cancelLook: Cancel | undefined;
   #hadNoRoom = false;
+  readonly #waitedMs: number | undefined;
+  /** A worker of 0.8.0 does not say how long it has waited, so its first query has to stay. */
+  #mustStay = false;
 
-  constructor(parts: Pick<ApiParts, 'clock' | 'closing' | 'gateway'>, reservation: Reservation) {
+  constructor(
+    parts: Pick<ApiParts, 'clock' | 'closing' | 'gateway'>,
+    reservation: Reservation,
+    waitedMs: number | undefined,
+  ) {
+    this.#waitedMs = waitedMs;
     this.#parts = parts;
     this.#reservation = reservation;
   }
 
   /** `ask` may throw. */
-  read(ask: (signal: AbortSignal) => Promise<unknown>): Promise<unknown> {
+  read(ask: (signal: AbortSignal, waitedMs: number) => Promise<unknown>): Promise<unknown> {
+    const isFirst = this.#controller === undefined;
     if (this.#controller === undefined) {
       this.#controller = this.#reservation.whileRoom();
       this.#hadNoRoom = this.#controller.signal.aborted;
@@ -37,9 +49,14 @@ export class BatchQueries {
     }
     const { signal } = this.#controller;
     if (signal.aborted) return Promise.resolve(WITHDRAWN);
-    return ask(signal).catch((error: unknown) => {
+    const answer = ask(signal, isFirst ? (this.#waitedMs ?? 0) : 0).catch((error: unknown) => {
       if (signal.aborted && hasCode(error, 'ERR_ABORTED')) return WITHDRAWN;
       throw error;
+    });
+    if (!isFirst || this.#waitedMs !== undefined) return answer;
+    this.#mustStay = true;
+    return answer.finally(() => {
+      this.#mustStay = false;
     });
   }
 
@@ -56,7 +73,7 @@ export class BatchQueries {
   #lookLater(): void {
     const { clock, gateway } = this.#parts;
     this.#cancelLook = clock.after(LOOK_MS, () => {
-      if (gateway.node.relay.hasReadBacklog?.() === true) this.withdraw();
+      if (!this.#mustStay && gateway.node.relay.hasReadBacklog?.() === true) this.withdraw();
       else this.#lookLater();
     });
   }

@@ -2,6 +2,7 @@
 //
 // - Queries of one name keep their order, and the names take turns. So a burst of one slow query
 //   hardly delays the others.
+// - A query that was withdrawn, and is asked again, goes ahead of those that have waited less.
 // - A slow query is the last of its turn. Its answer is probably long, and whoever asked can then
 //   count that memory, and withdraw further queries, before the next answer is built.
 import type { Clock } from '../../contracts/index.ts';
@@ -11,6 +12,37 @@ import { Deque } from '../../lib/deque.ts';
 export interface BacklogRead {
   readonly settled: boolean;
   isInBacklog: boolean;
+  /** How long it had waited before it was asked again. */
+  readonly waitedMs: number;
+}
+
+interface WaitingRead<T> {
+  readonly read: T;
+  readonly work: (read: T) => void;
+  readonly sinceMs: number;
+}
+
+/** The reads of one name. The one that has waited longest is next. */
+class ReadLane<T extends BacklogRead> {
+  readonly #fresh = new Deque<WaitingRead<T>>();
+  /** Sorted. Each request of a worker adds at most one. */
+  readonly #resumed: WaitingRead<T>[] = [];
+
+  get length(): number {
+    return this.#fresh.length + this.#resumed.length;
+  }
+
+  push(waiting: WaitingRead<T>): void {
+    if (!waiting.read.waitedMs) return void this.#fresh.push(waiting);
+    const before = this.#resumed.findLastIndex(({ sinceMs }) => sinceMs <= waiting.sinceMs);
+    this.#resumed.splice(before + 1, 0, waiting);
+  }
+
+  shift(): WaitingRead<T> | undefined {
+    const freshMs = this.#fresh.at(0)?.sinceMs ?? Number.POSITIVE_INFINITY;
+    const resumedMs = this.#resumed[0]?.sinceMs ?? Number.POSITIVE_INFINITY;
+    return (resumedMs < freshMs ? this.#resumed : this.#fresh).shift();
+  }
 }
 
 /** A query that takes this long is slow. It is also the time for each name before the next one. */
@@ -23,7 +55,7 @@ export class ReadBacklog<T extends BacklogRead> {
   readonly #budget: TurnBudget;
   readonly #nameOf: (read: T) => string;
   /** In the order in which the names are served. */
-  readonly #lanes = new Map<string, Deque<readonly [T, (read: T) => void]>>();
+  readonly #lanes = new Map<string, ReadLane<T>>();
   #leftMs = Number.POSITIVE_INFINITY;
 
   constructor(clock: Pick<Clock, 'now' | 'soon'>, nameOf: (read: T) => string) {
@@ -39,9 +71,9 @@ export class ReadBacklog<T extends BacklogRead> {
 
   add(read: T, work: (read: T) => void): void {
     const name = this.#nameOf(read);
-    const lane = this.#lanes.get(name) ?? new Deque();
+    const lane = this.#lanes.get(name) ?? new ReadLane<T>();
     this.#lanes.set(name, lane);
-    lane.push([read, work]);
+    lane.push({ read, work, sinceMs: this.#clock.now() - read.waitedMs });
     read.isInBacklog = true;
     this.size++;
   }
@@ -65,7 +97,7 @@ export class ReadBacklog<T extends BacklogRead> {
     for (const [name, lane] of this.#lanes) {
       if (this.#leftMs <= 0) return;
       for (let laneMs = 0; laneMs < SLOW_MS && lane.length > 0; ) {
-        const [read, work] = lane.shift() as readonly [T, (read: T) => void];
+        const { read, work } = lane.shift() as WaitingRead<T>;
         this.size--;
         read.isInBacklog = false;
         if (!read.settled) laneMs += this.run(read, work);

@@ -7,7 +7,7 @@ function backlogOf() {
   const backlog = new ReadBacklog(clock, ({ name }) => name);
   const add = (name, costMs, count = 1) =>
     Array.from({ length: count }, () => {
-      const read = { name, settled: false, isInBacklog: false };
+      const read = { name, settled: false, isInBacklog: false, waitedMs: 0 };
       backlog.add(read, () => {
         clock.ms += costMs;
         ran.push(name);
@@ -42,4 +42,15 @@ test('a query whose caller has given up is dropped', () => {
   const reads = add('s', 50, 100);
   for (const read of reads.slice(0, -1)) read.settled = true;
   expect([turn(), backlog.size]).toEqual(['s', 0]);
+});
+
+test('a query that is asked again goes ahead of those that have waited less', () => {
+  const [clock, ran] = [{ ms: 0, now: () => clock.ms, soon: () => undefined }, []];
+  const backlog = new ReadBacklog(clock, () => '');
+  for (const [id, waitedMs] of Object.entries({ a: 0, b: 0, c: 0, d: 150, e: 350, f: 0, g: 1 })) {
+    clock.ms += 100;
+    backlog.add({ settled: false, waitedMs }, () => ran.push(id));
+  }
+  backlog.drain();
+  expect(ran.join('')).toBe('aebdcfg');
 });
