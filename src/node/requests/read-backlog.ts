@@ -57,6 +57,9 @@ export class ReadBacklog<T extends BacklogRead> {
   /** In the order in which the names are served. */
   readonly #lanes = new Map<string, ReadLane<T>>();
   #leftMs = Number.POSITIVE_INFINITY;
+  #wasClaimed = false;
+  /** The name of the last slow query. */
+  #slowName: string | undefined;
 
   constructor(clock: Pick<Clock, 'now' | 'soon'>, nameOf: (read: T) => string) {
     this.#clock = clock;
@@ -85,15 +88,30 @@ export class ReadBacklog<T extends BacklogRead> {
     const tookMs = this.#clock.now() - beganMs;
     this.#budget.spend(tookMs);
     this.#leftMs = tookMs >= SLOW_MS ? 0 : this.#leftMs - tookMs;
+    if (tookMs >= SLOW_MS) this.#slowName = this.#nameOf(read);
     return tookMs;
   }
 
   /** Call it once in each turn, before `run` and `drain`. */
   beginTurn(): void {
     this.#leftMs = this.#budget.sliceMs;
+    this.#wasClaimed = false;
+  }
+
+  /**
+   * True if a read that has waited for the state machine may run now. Such reads get a slice of
+   * their own in each turn, because passing them to a busy machine may have used up the first one.
+   */
+  claimTime(): boolean {
+    if (!this.#wasClaimed) this.#leftMs = this.#budget.sliceMs;
+    this.#wasClaimed = true;
+    return this.#leftMs > 0;
   }
 
   drain(): void {
+    // Reads that come back from a busy machine have formed their lanes again, in the old order.
+    if (this.#slowName !== undefined) this.#moveToEnd(this.#slowName);
+    this.#slowName = undefined;
     for (const [name, lane] of this.#lanes) {
       if (this.#leftMs <= 0) return;
       for (let laneMs = 0; laneMs < SLOW_MS && lane.length > 0; ) {
@@ -102,8 +120,13 @@ export class ReadBacklog<T extends BacklogRead> {
         read.isInBacklog = false;
         if (!read.settled) laneMs += this.run(read, work);
       }
-      this.#lanes.delete(name);
-      if (lane.length > 0) this.#lanes.set(name, lane);
+      this.#moveToEnd(name);
     }
+  }
+
+  #moveToEnd(name: string): void {
+    const lane = this.#lanes.get(name);
+    this.#lanes.delete(name);
+    if (lane !== undefined && lane.length > 0) this.#lanes.set(name, lane);
   }
 }
