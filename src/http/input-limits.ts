@@ -19,7 +19,7 @@ export function requireSmall({ entries, objects, values }: PackedSize): void {
   throw refusal(`${MAX_ENTRIES} entries of dictionaries; send a list of pairs, or split the call`);
 }
 
-/** In the call of a worker, all bytes are wrapped values. */
+/** In a worker's call of a defined machine, all bytes are wrapped values. */
 export function requireSmallCall(call: unknown): void {
   const sum = { entries: 0, objects: 0, values: 0 };
   const add = (part: unknown): void => {

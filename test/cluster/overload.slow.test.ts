@@ -1,15 +1,16 @@
 // Bursts of calls at one member. A slow function moves the member's clock instead of taking time.
 import { defineMachine, systemClock } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { z } from 'zod';
 import { awaitDescriptor } from '../../src/disk/await-descriptor.ts';
 import { DEFERRED, QUERY } from '../../src/http/protocol/index.ts';
 import { ask, sendCalls } from '../support/http/served.ts';
-import { served } from '../support/open-cluster/hand-written.ts';
+import { served, totalWith } from '../support/open-cluster/hand-written.ts';
 import { open } from '../support/open-cluster/members.ts';
 
 const times = (length, item) => Array.from({ length }, (_, at) => item(at));
 
-async function shopWith(realMs = 0) {
+async function shopWith(realMs = 0, others = {}) {
   const seen = { runs: 0, blockedMs: 0 };
   const work = () => {
     seen.blockedMs += 50;
@@ -30,7 +31,7 @@ async function shopWith(realMs = 0) {
     now: () => systemClock.now() + seen.blockedMs,
     wallMs: () => systemClock.wallMs() + seen.blockedMs,
   };
-  const { member, url } = await served({ shop }, { clock });
+  const { member, url } = await served({ shop, ...others }, { clock });
   return { machines: { shop }, member, seen, shop: member.machines.shop, url };
 }
 
@@ -56,6 +57,27 @@ test('a query whose caller has given up never runs', async () => {
   await Promise.allSettled(burst);
   expect(await shop.sum()).toBe(2);
   expect(seen.runs).toBe(2);
+});
+
+test('queries that have waited for a busy machine take turns, and those given up are dropped', async () => {
+  let finish: (sum: number) => void;
+  const apply = vi.fn(() => new Promise((resolve) => (finish = resolve)));
+  const { member, seen, shop } = await shopWith(0, { total: totalWith({ apply }) });
+  await shop.count([]);
+  const applied = member.machines.total.propose(1);
+  await expect.poll(() => apply.mock.calls.length).toBe(1);
+  const giveUp = new AbortController();
+  const ask = (signal) => shop.sum(undefined, { consistency: 'local', signal });
+  const unwanted = Promise.allSettled(times(20, () => ask(giveUp.signal)));
+  const burst = Promise.all(times(100, () => ask(undefined)));
+  const key = member.keys('flags').get('beta', { consistency: 'local' });
+  await expect.poll(() => member.node.relay.hasReadBacklog()).toBe(false);
+  giveUp.abort();
+  finish(1);
+  await key;
+  expect(seen.runs).toBeLessThan(15);
+  await Promise.all([applied, unwanted, burst]);
+  expect(seen.runs).toBe(100);
 });
 
 test('a write of a key overtakes commands that wait for time', async () => {
@@ -177,3 +199,12 @@ async function askUntilAnswered(url) {
     if (kind !== DEFERRED) return reply[1];
   }
 }
+
+test('the bytes that a worker gives to a hand-written machine are not taken for objects', async () => {
+  const length = (bytes) => bytes.length;
+  const machines = { files: totalWith({ input: z.any(), apply: length, query: length }) };
+  const { url } = await served(machines);
+  const { files } = (await open({ urls: url, machines })).machines;
+  const bytes = new Uint8Array(400_000).fill(65);
+  expect([(await files.propose(bytes)).result, await files.read(bytes)]).toEqual([4e5, 4e5]);
+});
