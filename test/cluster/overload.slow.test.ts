@@ -59,7 +59,7 @@ test('a query whose caller has given up never runs', async () => {
   expect(seen.runs).toBe(2);
 });
 
-test('queries that have waited for a busy machine take turns, and those given up are dropped', async () => {
+test('queries that have waited for a busy machine take turns, unless given up', async () => {
   let finish: (sum: number) => void;
   const apply = vi.fn(() => new Promise((resolve) => (finish = resolve)));
   const { member, seen, shop } = await shopWith(0, { total: totalWith({ apply }) });
@@ -200,7 +200,7 @@ async function askUntilAnswered(url) {
   }
 }
 
-test('the bytes that a worker gives to a hand-written machine are not taken for objects', async () => {
+test("a worker's bytes for a hand-written machine are not taken for objects", async () => {
   const length = (bytes) => bytes.length;
   const machines = { files: totalWith({ input: z.any(), apply: length, query: length }) };
   const { url } = await served(machines);
