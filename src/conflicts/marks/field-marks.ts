@@ -107,7 +107,7 @@ export function compareMarks(a: FieldMark, b: FieldMark): number {
   return a.revision - b.revision;
 }
 
-/** No write inherits such a time, which would decide the conflicts of its object until that date. */
+/** No write inherits such a time, which would decide the conflicts of its object until then. */
 export function isFarAhead({ hlc }: FieldMark, of: Stamp): boolean {
   return hlc > of.hlc && hybridTimeMs(hlc) - hybridTimeMs(of.hlc) > MAX_INHERITED_MS;
 }
