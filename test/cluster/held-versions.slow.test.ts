@@ -97,6 +97,13 @@ test('the keys stay at version 17, and so no machine is added, until the activat
   expect(await run(at('a').machines.till.pay())).toBe(1);
 });
 
+test('a call that needs the held version of the keys names the hold', async () => {
+  const cluster = await withKeysVersion(17, () => operated({ till: Euros }, HOLD));
+  await cluster.deploy('abc', { till: Euros });
+  const paying = cluster.at('a').machines.till.pay(undefined, { idempotencyKey: 'k' });
+  expect((await cluster.failureOf(paying)).message).toContain('coxswain activate');
+});
+
 test('a first member that joins late holds nothing', async () => {
   const { clock, deploy, run, world, at } = await operated({ till: Euros }, HOLD);
   await deploy('c', { till: Euros }, { emptyDisk: true });

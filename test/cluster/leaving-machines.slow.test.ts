@@ -161,6 +161,20 @@ test('an older build never brings a removed machine back', async () => {
   expect(await run(at('a').machines.other.use())).toBe(1);
 });
 
+test('a member that has joined after a removal takes the older build too', async () => {
+  const { at, deploy, failureOf, run, steps, world } = await operated(BOTH);
+  await run(at('a').machines.trials.add('x'));
+  const later = { ...RETIRED, bills: meter };
+  await deploy('abc', later);
+  await run(steps('a').removeMachine('trials', false));
+  await deploy('c', later, { emptyDisk: true });
+  await run(world.stop('c'));
+  const misspelt = await failureOf(world.start('c', { meter, bils: meter }));
+  expect(misspelt.message).toMatch(/'bils'.*'bills'/);
+  await deploy('c', BOTH);
+  expect((await failureOf(at('c').machines.trials.add('y'))).message).toContain('removed');
+});
+
 test('a removal waits for version 18 of the keys', async () => {
   await withKeysVersion(17, async () => {
     const { at, deploy, failureOf, run, steps } = await operated(BOTH);

@@ -170,6 +170,24 @@ describe('after a clean close, edited functions', () => {
     expect(lines).toEqual([]);
   });
 
+  test('refuse commands with the cause while the release is held', async () => {
+    const { lines, start } = await stored();
+    const held = await start('closed', Edited, { holdVersions: true });
+    await expect(held.machines.box.pay(1, { timeoutMs: 5000 })).rejects.toMatchObject({
+      code: 'ERR_STATE_MACHINE',
+      outcome: 'not-applied',
+      message: expect.stringMatching(/coxswain activate.*replayEditedCommands/),
+    });
+    await expect.poll(() => lines.join(), PATIENTLY).toContain('takes no commands');
+    expect([await held.machines.box.cents(), keysVersionOf(held)]).toEqual([CENTS, 17]);
+    await held.close();
+    const allowed = await start('closed', Edited, {
+      holdVersions: true,
+      replayEditedCommands: true,
+    });
+    expect(await allowed.machines.box.pay(8)).toBe(CENTS - 10);
+  });
+
   test('take no call and fire no timer until the last member is back', async () => {
     const { lines, start } = await stored({ laterMs: 2 * HOUR_MS, ids: 'abc' });
     const [a] = await Promise.all([...'ab'].map((id) => start(id, Edited, { id })));

@@ -28,6 +28,7 @@ import type { SideFiles } from '../side-files.ts';
 
 interface MachineRecord {
   readonly name: string;
+  /** 0 if the machine was removed before this member joined. */
   readonly inForce: number;
   readonly isHandWritten?: true | undefined;
   readonly isRemoved?: true | undefined;
@@ -104,6 +105,7 @@ export class MachineFiles implements MachineArchive {
     const names = [
       ...this.#records.map(({ name }) => name),
       ...this.#machine.versions.map(([n]) => n),
+      ...this.#machine.removed,
     ];
     const records = [...new Set(names)].sort().map((name) => {
       const before = this.#records.find((each) => each.name === name);
@@ -194,10 +196,10 @@ function convertedOnly(code: CodePrints | undefined, version: number): CodePrint
 }
 
 function isRecordFile({ machines }: Partial<RecordFile>): boolean {
-  const isRecord = ({ code, deletedFields = [], inForce, name }: MachineRecord) =>
+  const isRecord = ({ code, deletedFields = [], inForce, isRemoved, name }: MachineRecord) =>
     Array.isArray(deletedFields) &&
     typeof name === 'string' &&
-    inForce > 0 &&
+    (inForce > 0 || isRemoved === true) &&
     (code === undefined || areCodePrints(code));
   return Array.isArray(machines) && machines.every(isRecord);
 }

@@ -140,6 +140,8 @@ export function machineOf(exchange: ApiExchange): readonly [string, ServedMachin
   const name = nameIn(exchange.segments.slice(0, 1));
   const machine = exchange.parts.gateway.machines.get(name);
   if (machine === undefined) {
+    const absence = exchange.parts.release?.absenceOf(name);
+    if (absence !== undefined && isAllowed(exchange.principal, 'read', name)) throw absence;
     const names = visibleMachines(exchange).map(([each]) => each);
     throw notFound(`this member has no machine ${quoted(name)}`, 'its machines', names);
   }

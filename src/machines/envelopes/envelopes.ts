@@ -291,7 +291,7 @@ export function subjectOf(machine: string | undefined, call: string): string {
 export function needsUpgrade(feature: string): string {
   return (
     `${feature} needs version 18 of the keys, which can become active once every member runs ` +
-    'coxswain 0.9.0 or later'
+    'coxswain 0.9.0 or later. A held release also needs coxswain activate'
   );
 }
 

@@ -55,6 +55,19 @@ test('machine remove needs null, an admin, and --discard for a pending timer', a
   expect(out).toBe("the machine 'a/till' was removed (discarded timers: 1, messages: 0)\n");
 });
 
+test('a request for a machine that the build lacks says what became of its data', async () => {
+  const { run, serve } = await place();
+  const first = await serve({ till: Euros });
+  await first.machines.till.pay();
+  await first.close();
+  await (await serve({ till: null })).ready();
+  for (const line of ['machine call till pay', 'machine timers till']) {
+    expect((await run(line)).complaint).toContain('Its data is kept');
+  }
+  await run('machine remove till');
+  expect((await run('machine call till pay')).complaint).toContain('was removed');
+});
+
 test('a member that is starting refuses a request with ERR_NO_LEADER', async () => {
   const { http, optionsOf, serve } = await place('ab');
   const headers = { authorization: `Bearer ${ADMIN}`, 'content-type': 'application/json' };

@@ -9,7 +9,8 @@
 //
 // A build that has edited the functions would give logged commands other results. It suspends the
 // machine at such a command, which keeps the log. As the leader, it logs no call and fires no timer
-// until the conversion (`DefinedPart.isEdited`).
+// until the conversion (`DefinedPart.isEdited`). A held release defers the conversion for as long as
+// the operator likes, so calls are then refused instead.
 
 import { callLabel } from '../../../cluster/rules/index.ts';
 import { CoxswainError } from '../../../errors.ts';
@@ -73,7 +74,7 @@ export class Conversions {
 
   /** A leader logs commands only for the sake of members that run an earlier release. */
   refusalOf(supervised: SupervisedMachine): CoxswainError | undefined {
-    const obstacle = this.obstacleOf(supervised.name);
+    const obstacle = this.obstacleOf(supervised.name) ?? this.#obstacleOfHold(supervised.name);
     if (obstacle === undefined || !this.#isUpgraded(supervised)) return undefined;
     return new CoxswainError('ERR_STATE_MACHINE', obstacle, { outcome: 'not-applied' });
   }
@@ -99,7 +100,7 @@ export class Conversions {
 
   /** Call it once this member has caught up. Returns when the next step is due. */
   step({ machineVersion }: NodeStatus): number {
-    const { clock, machine } = this.#deps;
+    const { clock, machine, notices } = this.#deps;
     let nextMs = NEVER;
     for (const part of machine.defined) {
       const { name, supervised } = part;
@@ -109,12 +110,27 @@ export class Conversions {
         if (machineVersion >= KV_SINCE.conversions) this.#forgetStoredFields(part);
       } else if (supervised.may.answer) {
         this.#warnOfEdits(part, supervised);
+        const held = this.#isUpgraded(supervised) && this.#obstacleOfHold(name);
+        if (held) notices.once('error', { machine: name }, held);
         const { againMs = 0 } = this.#trials.get(name) ?? {};
         if (againMs <= clock.now()) void this.#try(part, supervised.version);
         else nextMs = Math.min(nextMs, againMs);
       }
     }
     return nextMs;
+  }
+
+  #obstacleOfHold(name: string): string | undefined {
+    const { machine, node, peers } = this.#deps;
+    if (machine.definedPart(name)?.isEdited !== true) return undefined;
+    const isHeld =
+      machine.release.hold.isOn || peers.members.some((id) => peers.heard.get(id)?.held);
+    if (!isHeld || node.status().machineVersion >= KV_SINCE.conversions) return undefined;
+    return (
+      `the machine '${name}' takes no commands and fires no timers while the release is held, ` +
+      'because its functions may differ from those that the earlier release of coxswain has run. ' +
+      'Run coxswain activate, or set the option replayEditedCommands if no result has changed'
+    );
   }
 
   /** This member has now seen all that an earlier release may have left of the machine. */

@@ -8,6 +8,7 @@ import type { WaitingVersion } from '../../abilities/index.ts';
 import type { SupervisedMachine } from '../core/supervised-machine.ts';
 import { activationCommand } from '../core/version-hold.ts';
 import type { SupervisionDeps } from './dependencies.ts';
+import type { MissingMachines } from './missing-machines.ts';
 import type { PeerVersions } from './peer-versions.ts';
 
 export interface Discarded {
@@ -22,10 +23,16 @@ type Builds = ReadonlyMap<string, MemberBuild | undefined>;
 export class ReleaseSteps {
   readonly #deps: SupervisionDeps;
   readonly #peers: PeerVersions;
+  readonly #missing: MissingMachines;
 
-  constructor(deps: SupervisionDeps, peers: PeerVersions) {
+  constructor(deps: SupervisionDeps, peers: PeerVersions, missing: MissingMachines) {
     this.#deps = deps;
     this.#peers = peers;
+    this.#missing = missing;
+  }
+
+  absenceOf(name: string): CoxswainError | undefined {
+    return this.#missing.refusalOfQuery(name) ?? this.#missing.refusalOfCall(name, false);
   }
 
   waiting(): readonly WaitingVersion[] {

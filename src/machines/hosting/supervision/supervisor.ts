@@ -153,7 +153,7 @@ export class Supervisor implements ClusterObserver {
     this.#starts = new VersionStarts(all);
     this.startGate = new StartGate({ ...all, starts: this.#starts });
     this.missing = new MissingMachines(all);
-    this.steps = new ReleaseSteps(deps, this.#peers);
+    this.steps = new ReleaseSteps(deps, this.#peers, this.missing);
     machine.observer = this;
     node.on('role', () => this.#noteRole());
     this.#noteRole();
