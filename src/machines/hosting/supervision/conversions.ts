@@ -9,8 +9,8 @@
 //
 // A build that has edited the functions would give logged commands other results. It suspends the
 // machine at such a command, which keeps the log. As the leader, it logs no call and fires no timer
-// until the conversion (`DefinedPart.isEdited`). A held release defers the conversion for as long as
-// the operator likes, so calls are then refused instead.
+// until the conversion (`DefinedPart.isEdited`). A held release may defer the conversion for days,
+// so calls are then refused instead.
 
 import { callLabel } from '../../../cluster/rules/index.ts';
 import { CoxswainError } from '../../../errors.ts';
