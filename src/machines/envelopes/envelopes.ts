@@ -197,7 +197,7 @@ export function ignoredOfCall(call: MachineCall): readonly IgnoredField[] | unde
 }
 
 export function keyOfCall(call: MachineCall): IdempotencyKey | undefined {
-  return call[4];
+  return call?.[4];
 }
 
 /** The version that added the command. */
