@@ -107,6 +107,7 @@ test.each(TABLES)('each path admits exactly the tokens with its right, by %s', a
     ['POST /v1/settings', ADMIN, '{"keepVersions":20}'],
     ['POST /v1/settings', '', '{"site":"eu@1"}'],
     ['POST /v1/compact', ADMIN],
+    ['POST /v1/activate', ADMIN, '{"unknown":1}'],
     ['POST /v1/purge', ADMIN, '{"unknown":1}'],
     ['GET /v1/machines', `other ${READ}`],
     ['GET /v1/machine-data/app', ADMIN],
