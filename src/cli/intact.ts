@@ -1,6 +1,7 @@
 // Refuses an argument that would be stored with other characters than were typed.
-import { CommandUsageError } from '../host/argument-parser/index.ts';
+
 import { hasLostBytes } from '../lib/decode-input.ts';
+import { CommandUsageError } from './argument-parser/index.ts';
 
 /** Node.js replaces the bytes of an argument that are not UTF-8, so the original is lost. */
 export function intact(name: string, text: string): string {

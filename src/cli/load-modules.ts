@@ -4,8 +4,8 @@ import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ClusterOptions, OwnMachines } from '../cluster/index.ts';
-import { CommandUsageError } from '../host/argument-parser/index.ts';
 import { isObject, isPlainObject, withMethods } from '../lib/check-arguments.ts';
+import { CommandUsageError } from './argument-parser/index.ts';
 
 type Exports = Readonly<Record<string, unknown>>;
 

@@ -3,10 +3,10 @@
 
 import { isUtf8 } from 'node:buffer';
 import { printable } from '../errors.ts';
-import { jsonLine } from '../host/argument-parser/index.ts';
 import { versionJson } from '../http/internal.ts';
 import { textStart } from '../lib/clip.ts';
 import type { Version } from '../versions/index.ts';
+import { jsonLine } from './argument-parser/index.ts';
 
 export const JSON_TYPE = 'application/json';
 const MAX_SHOWN = 100;

@@ -8,12 +8,12 @@ import {
   tokenFor,
 } from '../client/internal.ts';
 import { CoxswainError } from '../errors.ts';
-import type { Invocation } from '../host/argument-parser/index.ts';
 import { systemClock, whenAborted } from '../host/index.ts';
 import { parseHttpUrl, readStream } from '../http/common/index.ts';
 import { CALLS_TYPE, decodeError, decodeResponse, encodeValue } from '../http/protocol/index.ts';
 import { isPlainObject } from '../lib/check-arguments.ts';
 import type { NodeStatus } from '../node/index.ts';
+import type { Invocation } from './argument-parser/index.ts';
 import { type CliConnection, connectionOf } from './connection.ts';
 import { type FirstAnswer, firstAnswer, mayOthersAnswer, moreTelling } from './first-answer.ts';
 import { JSON_TYPE } from './output.ts';

@@ -1,5 +1,5 @@
 // Refuses a prefix that may have ended in a variable which was not set, as in `tenants/$ID`.
-import { CommandUsageError } from '../host/argument-parser/index.ts';
+import { CommandUsageError } from './argument-parser/index.ts';
 
 /** `target` is `NAMESPACE[/PREFIX]`, as it was typed. */
 export function refuseEmptyPrefix(target: string): void {

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { CommandUsageError } from '../host/argument-parser/index.ts';
+import { CommandUsageError } from './argument-parser/index.ts';
 
 /**
  * `write` also gets the temporary path, at which it can check the result. The caller catches

@@ -1,3 +1,4 @@
+export type { ConflictResolver } from '../conflicts/index.ts';
 export type { HardState, LogPosition, MemberId, TermRun } from '../raft/index.ts';
 export type { Batch, Cascade, ChangeSink, StreamPosition } from './change-sink.ts';
 export type {

@@ -58,7 +58,6 @@ export type {
   SyncStatusEvents,
 } from './engine/engine-types.ts';
 export { SyncEngine } from './engine/sync-engine.ts';
-export { VersionManager, type VersionRange } from './history/version-manager.ts';
 export { type DeviceInfo, type DeviceOptions, type DeviceSecret, Devices } from './hub/devices.ts';
 export type { EpochEvent } from './lineage/site-lineage.ts';
 export { type SkipOptions, skipLostRevisions } from './lineage/skip-lost-revisions.ts';
@@ -90,3 +89,4 @@ export { PushStrategy, type PushStrategyOptions } from './strategies/push-strate
 export type { StrategyOptions } from './strategies/strategy-options.ts';
 export { type SyncTaskFilter, type SyncTaskOptions, SyncTasks } from './tasks/sync-tasks.ts';
 export type { SyncTask } from './tasks/task-run.ts';
+export { VersionManager, type VersionRange } from './version-manager/version-manager.ts';

@@ -1,10 +1,10 @@
-// The explorer's command line. What it explores is tested in test/unit/testkit/explorer/.
+// The explorer's command line. What it explores is tested in test/unit/explore/.
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { explore, scopes } from '../../src/testkit/explorer/index.ts';
+import { explore, scopes } from '../../tools/explore/index.ts';
 import { bundle } from '../support/bundle.ts';
 import { howMany } from '../support/how-many.ts';
 

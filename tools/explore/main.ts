@@ -1,7 +1,7 @@
 // npm run explore -- [NAME …] [--states N]: explores the named scopes of the real core, by default
 // all of them, and prints a shortest counterexample if there is one.
 import { parseArgs } from 'node:util';
-import { explore, type ScopeName, scopes } from '../../src/testkit/explorer/index.ts';
+import { explore, type ScopeName, scopes } from './index.ts';
 
 const names = Object.keys(scopes) as ScopeName[];
 const usage = `npm run explore -- [${names.join('] [')}] [--states N]`;

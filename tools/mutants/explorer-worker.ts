@@ -1,7 +1,7 @@
 // explorer-worker.ts SECONDS: explores one small scope after another until a rule is broken or the
 // time is over, and prints the result. It runs in a copy with a planted bug.
 import { step } from '../../src/raft/index.ts';
-import { explore, type Scope } from '../../src/testkit/explorer/index.ts';
+import { explore, type Scope } from '../explore/index.ts';
 
 const CHANGING = { maxTerm: 3, proposals: 0, stepDowns: false } as const;
 

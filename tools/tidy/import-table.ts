@@ -38,7 +38,7 @@ const SYNC_LAYERS: readonly string[] = [
   'connection',
   'strategies',
   'conflict-records',
-  'history',
+  'version-manager',
   'receiver',
   'peers',
   'lineage',
@@ -215,10 +215,8 @@ export const IMPORT_TABLE: ImportTable = {
     types: ['monitor'],
     packages: ['node:*', '@aws-sdk/client-s3'],
   },
-  'host/argument-parser': { imports: LEAVES, packages: ['node:fs', 'node:util'] },
   maintenance: {
     imports: [
-      'host/argument-parser',
       'backups',
       'cluster',
       'machines',
@@ -405,7 +403,6 @@ export const IMPORT_TABLE: ImportTable = {
   openfeature: { imports: ['cluster', 'host', ...LEAVES], packages: ['@openfeature/server-sdk'] },
   cli: {
     imports: [
-      'host/argument-parser',
       'http/common',
       'client',
       'cluster',

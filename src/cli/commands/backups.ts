@@ -5,16 +5,16 @@ import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CoxswainError, printable } from '../../errors.ts';
+import { parseAddress } from '../../host/index.ts';
+import { shellWord } from '../../lib/shell-word.ts';
+import { withoutUndefined } from '../../lib/without-undefined.ts';
+import type { RecoverProgress } from '../../maintenance/index.ts';
 import {
   type CliCommand,
   CommandUsageError,
   type Invocation,
   parseTime,
-} from '../../host/argument-parser/index.ts';
-import { parseAddress } from '../../host/index.ts';
-import { shellWord } from '../../lib/shell-word.ts';
-import { withoutUndefined } from '../../lib/without-undefined.ts';
-import type { RecoverProgress } from '../../maintenance/index.ts';
+} from '../argument-parser/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
 import { requestDownload } from '../request.ts';
 import { writeNewFile } from '../write-new-file.ts';
@@ -118,7 +118,8 @@ export const restore: CliCommand = {
   optionNames: { cluster: '--name', untilMs: '--until-time' },
   async run(call) {
     const { recover } = await import('../../maintenance/index.ts');
-    const { previewLines, previewWithProgress } = await import('../../maintenance/internal.ts');
+    const { previewWithProgress } = await import('../../maintenance/internal.ts');
+    const { previewLines } = await import('../log/archive-commands.ts');
     const [file = ''] = call.args;
     const time = call.text('until-time');
     const untilMs = time === undefined ? undefined : parseTime('--until-time', time);

@@ -1,6 +1,9 @@
 // The command that lists who has changed which keys, when, and why.
 
 import { printable } from '../../errors.ts';
+import type { ChangeSummaries, ChangeSummary } from '../../kv/internal.ts';
+import { parseDuration } from '../../lib/parse-duration.ts';
+import { visibleName } from '../../lib/visible.ts';
 import {
   type CliCommand,
   CommandUsageError,
@@ -8,10 +11,7 @@ import {
   jsonLine,
   parseTime,
   printTable,
-} from '../../host/argument-parser/index.ts';
-import type { ChangeSummaries, ChangeSummary } from '../../kv/internal.ts';
-import { parseDuration } from '../../lib/parse-duration.ts';
-import { visibleName } from '../../lib/visible.ts';
+} from '../argument-parser/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
 import { requestJson } from '../request.ts';
 

@@ -1,17 +1,17 @@
 // The command `conflicts`, which lists the conflict records of a site, and shows one of them.
 
 import { CoxswainError, printable } from '../../errors.ts';
+import { versionJson } from '../../http/internal.ts';
+import { visibleName } from '../../lib/visible.ts';
+import type { StoredConflict } from '../../sync/index.ts';
+import { siteNameOf, type Version } from '../../versions/index.ts';
 import {
   type CliCommand,
   CommandUsageError,
   type Invocation,
   jsonLine,
   printTable,
-} from '../../host/argument-parser/index.ts';
-import { versionJson } from '../../http/internal.ts';
-import { visibleName } from '../../lib/visible.ts';
-import type { StoredConflict } from '../../sync/index.ts';
-import { siteNameOf, type Version } from '../../versions/index.ts';
+} from '../argument-parser/index.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
 import { jsonOf, preview, printableLines, textOf } from '../output.ts';
 import { warnOfUnknownNamespace } from './key-warnings.ts';

@@ -1,15 +1,15 @@
 // The commands `devices add`, `devices list`, `devices update` and `devices remove`.
 
 import { printable } from '../../errors.ts';
+import type { Grant } from '../../lib/grants.ts';
+import type { DeviceInfo, DeviceSecret } from '../../sync/index.ts';
 import {
   type CliCommand,
   CommandUsageError,
   type Flags,
   type Invocation,
   table,
-} from '../../host/argument-parser/index.ts';
-import type { Grant } from '../../lib/grants.ts';
-import type { DeviceInfo, DeviceSecret } from '../../sync/index.ts';
+} from '../argument-parser/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
 import { requestDeletion, requestJson } from '../request.ts';
 

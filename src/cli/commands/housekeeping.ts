@@ -1,12 +1,5 @@
 // The commands for the list of namespaces, and for the cluster's settings and history.
-import {
-  type CliCommand,
-  CommandUsageError,
-  type Flags,
-  type Invocation,
-  printTable,
-  table,
-} from '../../host/argument-parser/index.ts';
+
 import {
   changeSettings,
   compactHistory,
@@ -16,6 +9,14 @@ import {
 } from '../../kv/index.ts';
 import { visibleName } from '../../lib/visible.ts';
 import { withoutUndefined } from '../../lib/without-undefined.ts';
+import {
+  type CliCommand,
+  CommandUsageError,
+  type Flags,
+  type Invocation,
+  printTable,
+  table,
+} from '../argument-parser/index.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
 
 const SETTING_FLAGS: Flags = {

@@ -1,6 +1,7 @@
 // The command `jobs`.
-import { type CliCommand, table } from '../../host/argument-parser/index.ts';
+
 import type { JobPage, JobStatus } from '../../kv/job-status/index.ts';
+import { type CliCommand, table } from '../argument-parser/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
 import { requestJson } from '../request.ts';
 

@@ -2,10 +2,10 @@
 // the output nor the exit code. So a read that fails here only leaves its warning out.
 
 import { CoxswainError, printable } from '../../errors.ts';
-import type { Invocation } from '../../host/argument-parser/index.ts';
 import type { KvProposer } from '../../kv/index.ts';
 import { listNamespaces } from '../../kv/index.ts';
 import { visibleName } from '../../lib/visible.ts';
+import type { Invocation } from '../argument-parser/index.ts';
 import { requestJson } from '../request.ts';
 
 const MAX_NAMED = 10;

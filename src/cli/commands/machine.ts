@@ -1,16 +1,16 @@
 // The commands `machine …`, which read and correct the data of a defined machine.
 
 import { CoxswainError, printable } from '../../errors.ts';
+import { clip } from '../../lib/clip.ts';
+import { checkJson, explainJson } from '../../lib/json-syntax.ts';
+import { shellWord } from '../../lib/shell-word.ts';
+import type { DataListPage, PatchRecord, StatePage, ViolatingRow } from '../../machines/index.ts';
 import {
   type CliCommand,
   CommandUsageError,
   type Invocation,
   table,
-} from '../../host/argument-parser/index.ts';
-import { clip } from '../../lib/clip.ts';
-import { checkJson, explainJson } from '../../lib/json-syntax.ts';
-import { shellWord } from '../../lib/shell-word.ts';
-import type { DataListPage, PatchRecord, StatePage, ViolatingRow } from '../../machines/index.ts';
+} from '../argument-parser/index.ts';
 import { CONNECTION_FLAGS, connectionFlags } from '../connection.ts';
 import { intact } from '../intact.ts';
 import { printableLines } from '../output.ts';

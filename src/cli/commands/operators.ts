@@ -2,10 +2,10 @@
 
 import type { Membership } from '../../contracts/index.ts';
 import { printable } from '../../errors.ts';
-import type { CliCommand, Invocation } from '../../host/argument-parser/index.ts';
-import { table } from '../../host/argument-parser/index.ts';
 import type { LockState } from '../../kv/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
+import type { CliCommand, Invocation } from '../argument-parser/index.ts';
+import { table } from '../argument-parser/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
 import { NO_LEADER_ADVICE, requestJson, requestLeaderView } from '../request.ts';
 import { describeWait, type MemberStatus } from './release.ts';

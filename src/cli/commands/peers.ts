@@ -1,7 +1,6 @@
 // The commands `peers` and `peers resume`.
 
 import { CoxswainError, printable } from '../../errors.ts';
-import { type CliCommand, table } from '../../host/argument-parser/index.ts';
 import { isPattern } from '../../lib/grants.ts';
 import { shellWord } from '../../lib/shell-word.ts';
 import type {
@@ -10,6 +9,7 @@ import type {
   RestoreCause,
   SyncPeerStatus,
 } from '../../sync/index.ts';
+import { type CliCommand, table } from '../argument-parser/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
 import { requestJson } from '../request.ts';
 import { tableOfDevices } from './devices.ts';

@@ -1,9 +1,9 @@
 // The command that removes what the members still have of deleted data.
 
 import { printable } from '../../errors.ts';
-import { type CliCommand, CommandUsageError } from '../../host/argument-parser/index.ts';
 import { systemClock } from '../../host/index.ts';
 import { PURGE_TIMEOUT_MS, type PurgeResult, runPurge } from '../../kv/purge/index.ts';
+import { type CliCommand, CommandUsageError } from '../argument-parser/index.ts';
 import { CONNECTION_FLAGS, withClient } from '../connection.ts';
 
 const MAX_WAIT_SECONDS = 86_400;

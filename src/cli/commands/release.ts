@@ -1,8 +1,8 @@
 // The commands for the steps of a release that cannot be undone: `activate` and `machine remove`.
 import { CoxswainError, printable } from '../../errors.ts';
-import type { CliCommand, Invocation } from '../../host/argument-parser/index.ts';
 import { pause, systemClock } from '../../host/index.ts';
 import type { NodeStatus, WaitingVersion } from '../../node/index.ts';
+import type { CliCommand, Invocation } from '../argument-parser/index.ts';
 import { CONNECTION_FLAGS, connectionOf } from '../connection.ts';
 import { requestDeletion, requestJson } from '../request.ts';
 

@@ -1,6 +1,7 @@
 // The command `token`.
-import type { CliCommand } from '../../host/argument-parser/index.ts';
+
 import { ensureGenerated } from '../../host/index.ts';
+import type { CliCommand } from '../argument-parser/index.ts';
 
 const NOTES = `A member without --token or --tokens accepts this token, which is kept in
 ~/.coxswain/token. Commands and workers of the same user send it by themselves, but only to

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { defineMachine, LargeMap } from 'coxswain';
 import { previewRestore, recover, verify } from 'coxswain/maintenance';
 import { describe, expect, test } from 'vitest';
-import { parseTime } from '../../../src/host/argument-parser/index.ts';
+import { parseTime } from '../../../src/cli/argument-parser/index.ts';
 import { start as cli } from '../../support/cli.ts';
 import { clusterWorld } from '../../support/cluster/cluster-world.ts';
 import { flipAt } from '../../support/disk/flip.ts';

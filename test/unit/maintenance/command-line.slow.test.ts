@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { MemoryNetwork, RaftNode } from 'coxswain';
 import { LevelStorage } from 'coxswain/level';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { runCommandLine } from '../../../src/maintenance/log-commands.ts';
+import { runCommandLine } from '../../../src/cli/log/log-commands.ts';
 import { bundle } from '../../support/bundle.ts';
 import { Recorder } from '../../support/cluster/recorder.ts';
 

@@ -18,7 +18,7 @@ import { FileStorage } from 'coxswain/file';
 import { LevelStorage } from 'coxswain/level';
 import { backup, convert, stat, verify } from 'coxswain/maintenance';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { runCommandLine } from '../../../src/maintenance/log-commands.ts';
+import { runCommandLine } from '../../../src/cli/log/log-commands.ts';
 import { LAST, opening, stoppedMember } from '../../support/maintenance/stopped-member.ts';
 
 const machine = { apply: () => 1, snapshot: () => Buffer.of(1), restore: () => undefined };

@@ -8,8 +8,8 @@ import { MemoryStorage } from 'coxswain';
 import { LevelStorage } from 'coxswain/level';
 import { verify } from 'coxswain/maintenance';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { runCommandLine } from '../../../src/cli/log/log-commands.ts';
 import { targetOf } from '../../../src/maintenance/folder.ts';
-import { runCommandLine } from '../../../src/maintenance/log-commands.ts';
 import { openReadOnly } from '../../../src/maintenance/read-only-folder.ts';
 
 let root = '';

@@ -9,7 +9,7 @@ import { FileStorage, FileVersionStore } from 'coxswain/file';
 import { KvClient, KvMachine } from 'coxswain/kv';
 import { recover, stat, verify } from 'coxswain/maintenance';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import { runCommandLine } from '../../../src/maintenance/log-commands.ts';
+import { runCommandLine } from '../../../src/cli/log/log-commands.ts';
 
 let folder = '';
 

@@ -17,7 +17,7 @@ import {
   type Sending,
   type Snapshots,
   step,
-} from '../../../../src/raft/index.ts';
+} from '../../../src/raft/index.ts';
 import {
   ack,
   appendOf,
@@ -26,13 +26,8 @@ import {
   headAt,
   settledLeader,
   TestMember,
-} from '../../../support/raft/member.ts';
-import {
-  chunkOf,
-  sendingLeader,
-  snapshotOptions,
-  stored,
-} from '../../../support/raft/snapshots.ts';
+} from '../../support/raft/member.ts';
+import { chunkOf, sendingLeader, snapshotOptions, stored } from '../../support/raft/snapshots.ts';
 
 type Change = readonly [name: string, change: (state: RaftState) => unknown];
 

@@ -1,7 +1,7 @@
 // What one event does to one member: it runs the real `step`, applies its effects to log and disk,
 // sends messages, and makes every check that needs only this member.
-import { CoxswainError } from '../../errors.ts';
-import { assert, unreachable } from '../../lib/assert.ts';
+import { CoxswainError } from '../../src/errors.ts';
+import { assert, unreachable } from '../../src/lib/assert.ts';
 import {
   type Append,
   type Configuration,
@@ -19,11 +19,11 @@ import {
   type step,
   summarize,
   versionOf,
-} from '../../raft/index.ts';
-import { checkPromise } from '../simulator/judge/promises.ts';
-import { isSame } from '../simulator/member/sim-disk.ts';
-import type { SimEntry } from '../simulator/member/sim-entry.ts';
-import type { Envelope } from '../simulator/member/sim-member.ts';
+} from '../../src/raft/index.ts';
+import { checkPromise } from '../../src/testkit/simulator/judge/promises.ts';
+import { isSame } from '../../src/testkit/simulator/member/sim-disk.ts';
+import type { SimEntry } from '../../src/testkit/simulator/member/sim-entry.ts';
+import type { Envelope } from '../../src/testkit/simulator/member/sim-member.ts';
 import {
   activeConfiguration,
   type Draft,

@@ -1,9 +1,9 @@
 // Everything that can happen next in a cluster, and its results. What would change nothing is left
 // out, such as the loss of a message: one that is never delivered is as good as lost.
-import { messageOf } from '../../lib/error-helpers.ts';
-import { nextDeadline, type RaftState } from '../../raft/index.ts';
-import { checkMatching } from '../simulator/member/sim-disk.ts';
-import type { Envelope } from '../simulator/member/sim-member.ts';
+import { messageOf } from '../../src/lib/error-helpers.ts';
+import { nextDeadline, type RaftState } from '../../src/raft/index.ts';
+import { checkMatching } from '../../src/testkit/simulator/member/sim-disk.ts';
+import type { Envelope } from '../../src/testkit/simulator/member/sim-member.ts';
 import type { Catalog, EventResult } from './catalog.ts';
 import { checkCounted, checkElected } from './history.ts';
 import { createLocal, type Local } from './local.ts';

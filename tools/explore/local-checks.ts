@@ -1,8 +1,8 @@
 // Checks that need only one member: it must show only what is durable, and what it considers
 // durable must be. The simulator's referee has the same rules.
-import { assert } from '../../lib/assert.ts';
-import { isSame } from '../simulator/member/sim-disk.ts';
-import type { Envelope } from '../simulator/member/sim-member.ts';
+import { assert } from '../../src/lib/assert.ts';
+import { isSame } from '../../src/testkit/simulator/member/sim-disk.ts';
+import type { Envelope } from '../../src/testkit/simulator/member/sim-member.ts';
 import { activeConfiguration, type Draft } from './local.ts';
 import { idOf } from './scope.ts';
 

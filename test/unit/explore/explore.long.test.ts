@@ -1,7 +1,7 @@
 // Explorations that take seconds each: what they cover is stable.
 import { describe, expect, it } from 'vitest';
-import { step } from '../../../../src/raft/index.ts';
-import { explore } from '../../../../src/testkit/explorer/index.ts';
+import { step } from '../../../src/raft/index.ts';
+import { explore } from '../../../tools/explore/index.ts';
 import {
   elections,
   handover,
@@ -9,7 +9,7 @@ import {
   removals,
   replacement,
   small,
-} from '../../../support/testkit/small-scopes.ts';
+} from '../../support/testkit/small-scopes.ts';
 
 describe('an exploration', () => {
   it('of two members and two elections finds nothing', () => {

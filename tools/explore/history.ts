@@ -1,10 +1,10 @@
 // What has happened once and holds for ever, even after crashes: who led each term, and what was
 // committed. With it, the rules in figure 3 of the Raft paper can be checked that no single state
 // shows.
-import { assert } from '../../lib/assert.ts';
-import type { Configuration, MemberId } from '../../raft/index.ts';
-import { isSame } from '../simulator/member/sim-disk.ts';
-import type { SimEntry } from '../simulator/member/sim-entry.ts';
+import { assert } from '../../src/lib/assert.ts';
+import type { Configuration, MemberId } from '../../src/raft/index.ts';
+import { isSame } from '../../src/testkit/simulator/member/sim-disk.ts';
+import type { SimEntry } from '../../src/testkit/simulator/member/sim-entry.ts';
 import { activeConfiguration, entryText, type Local } from './local.ts';
 import { idOf, placeOf } from './scope.ts';
 import type { Counted } from './transition.ts';

@@ -1,8 +1,14 @@
 // Renames members that are alike: a state in which a and b have changed places is the same state
 // with other names. Configurations need no new names, since members that are alike are in the same
 // of their lists.
-import type { HardState, KnownMembers, Leading, MemberId, RaftState } from '../../raft/index.ts';
-import type { Envelope } from '../simulator/member/sim-member.ts';
+import type {
+  HardState,
+  KnownMembers,
+  Leading,
+  MemberId,
+  RaftState,
+} from '../../src/raft/index.ts';
+import type { Envelope } from '../../src/testkit/simulator/member/sim-member.ts';
 import type { ClusterHistory } from './history.ts';
 import type { Local } from './local.ts';
 import { idOf, placeOf } from './scope.ts';

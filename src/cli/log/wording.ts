@@ -1,20 +1,24 @@
 // The output of the command line, for people or as JSON.
+
 import { inspect } from 'node:util';
-import type { LogPosition, Member, Members } from '../contracts/index.ts';
-import { printable } from '../errors.ts';
+import type { LogPosition, Member, Members } from '../../contracts/index.ts';
+import { printable } from '../../errors.ts';
 import {
   describeChanges,
   inputOfCall,
   isCall,
   type LoggedChanges,
   unwrap,
-} from '../machines/index.ts';
-import type { Conversion } from './convert.ts';
-import type { DumpedEntry } from './dump.ts';
-import type { RecoverOptions, Recovery } from './recover.ts';
-import type { Salvage } from './salvage.ts';
-import type { StoreSummary } from './stat.ts';
-import type { Verification } from './verify.ts';
+} from '../../machines/index.ts';
+import type {
+  Conversion,
+  DumpedEntry,
+  RecoverOptions,
+  Recovery,
+  Salvage,
+  StoreSummary,
+  Verification,
+} from '../../maintenance/index.ts';
 
 /** Writes a value as one line of JSON. Bytes become hexadecimal digits. */
 export function json(value: unknown): string {

@@ -10,10 +10,10 @@ import {
   type KnownMembers,
   type RaftState,
   type WriteEffect,
-} from '../../raft/index.ts';
-import { configurationsOf } from '../simulator/member/sim-disk.ts';
-import type { SimEntry } from '../simulator/member/sim-entry.ts';
-import type { Envelope } from '../simulator/member/sim-member.ts';
+} from '../../src/raft/index.ts';
+import { configurationsOf } from '../../src/testkit/simulator/member/sim-disk.ts';
+import type { SimEntry } from '../../src/testkit/simulator/member/sim-entry.ts';
+import type { Envelope } from '../../src/testkit/simulator/member/sim-member.ts';
 import { EXPLORER_OPTIONS, idOf, type Scope } from './scope.ts';
 
 /** A requested write, with its entries as they were at that moment. */

@@ -1,8 +1,8 @@
 // Describes an action as a line of a counterexample.
-import { unreachable } from '../../lib/assert.ts';
-import type { MembersChange, Message } from '../../raft/index.ts';
-import type { SimEntry } from '../simulator/member/sim-entry.ts';
-import type { Envelope } from '../simulator/member/sim-member.ts';
+import { unreachable } from '../../src/lib/assert.ts';
+import type { MembersChange, Message } from '../../src/raft/index.ts';
+import type { SimEntry } from '../../src/testkit/simulator/member/sim-entry.ts';
+import type { Envelope } from '../../src/testkit/simulator/member/sim-member.ts';
 import type { PendingWrite } from './local.ts';
 import { placeOf } from './scope.ts';
 import type { Action } from './successors.ts';

@@ -1,6 +1,6 @@
 // Explores everything that a small cluster of real cores can do. It goes breadth first, so the
 // first counterexample is a shortest one. What can happen is in successors.ts.
-import { assert } from '../../lib/assert.ts';
+import { assert } from '../../src/lib/assert.ts';
 import { canonicalOf } from './canon.ts';
 import { Catalog } from './catalog.ts';
 import { checkScope, DEFAULT_SCOPE, idOf, type Scope } from './scope.ts';

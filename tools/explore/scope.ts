@@ -1,14 +1,14 @@
 // The scope of an exploration: everything that a few members can do within these limits.
-import { checkBoolean, checkFunctions, checkInteger } from '../../host/index.ts';
-import { checkKnown } from '../../lib/check-arguments.ts';
-import { invalidArgument } from '../../lib/error-helpers.ts';
+import { checkBoolean, checkFunctions, checkInteger } from '../../src/host/index.ts';
+import { checkKnown } from '../../src/lib/check-arguments.ts';
+import { invalidArgument } from '../../src/lib/error-helpers.ts';
 import {
   type MemberId,
   type MembersChange,
   NO_SNAPSHOTS,
   type RaftOptions,
   step,
-} from '../../raft/index.ts';
+} from '../../src/raft/index.ts';
 
 /** The bounds of an exploration: how many members, terms, proposals and faults there may be. */
 export interface Scope {

@@ -1,18 +1,21 @@
 // The command `coxswain log history`, and the flags and the output of a restore to a point in time.
 
 import { printable } from '../../errors.ts';
+import { withoutUndefined } from '../../lib/without-undefined.ts';
+import { type HistoryRecord, TypedJsonWriter } from '../../machines/index.ts';
+import {
+  type HistorySummary,
+  machineHistory,
+  type RestorePreview,
+} from '../../maintenance/index.ts';
 import {
   type CliCommand,
   type Flags,
   type Invocation,
   type Output,
   parseTime,
-} from '../../host/argument-parser/index.ts';
-import { withoutUndefined } from '../../lib/without-undefined.ts';
-import { type HistoryRecord, TypedJsonWriter } from '../../machines/index.ts';
-import { entryLines } from '../wording.ts';
-import { type HistorySummary, machineHistory } from './machine-history.ts';
-import type { RestorePreview } from './preview-restore.ts';
+} from '../argument-parser/index.ts';
+import { entryLines } from './wording.ts';
 
 export const SOURCE_FLAG: Flags = {
   source: { value: 'ID', help: 'chooses a cluster if the directory has files of several' },

@@ -1,7 +1,18 @@
 // The commands `coxswain log …`, which work on the folder of a stopped member.
 
-import { isUrl } from '../backups/index.ts';
-import { type ErrorCode, printable } from '../errors.ts';
+import { type ErrorCode, printable } from '../../errors.ts';
+import { OWN_VERSION } from '../../host/index.ts';
+import {
+  backup,
+  convert,
+  dump,
+  type MemberStore,
+  type OpenStorage,
+  recover,
+  stat,
+  verify,
+} from '../../maintenance/index.ts';
+import { archiveAt, isUrl, memberFolder } from '../../maintenance/internal.ts';
 import {
   type CliCommand,
   CommandUsageError,
@@ -11,17 +22,8 @@ import {
   type Program,
   runProgram,
   table,
-} from '../host/argument-parser/index.ts';
-import { OWN_VERSION } from '../host/index.ts';
-import { historyCommand, SOURCE_FLAG } from './archive/archive-commands.ts';
-import { backup } from './backup.ts';
-import { convert } from './convert.ts';
-import { dump } from './dump.ts';
-import { archiveAt, type MemberStore, memberFolder } from './folder.ts';
-import { recover } from './recover.ts';
-import { stat } from './stat.ts';
-import type { OpenStorage } from './stored-member.ts';
-import { verify } from './verify.ts';
+} from '../argument-parser/index.ts';
+import { historyCommand, SOURCE_FLAG } from './archive-commands.ts';
 import {
   conversionText,
   entryText,

@@ -1,7 +1,7 @@
 // Gives each state of a member, message and history a number, and remembers what an event does to a
 // member. A few of them, in many combinations, make up all states of the cluster.
-import { messageOf } from '../../lib/error-helpers.ts';
-import type { Envelope } from '../simulator/member/sim-member.ts';
+import { messageOf } from '../../src/lib/error-helpers.ts';
+import type { Envelope } from '../../src/testkit/simulator/member/sim-member.ts';
 import { type ClusterHistory, historyKey, NO_HISTORY, recordLocal } from './history.ts';
 import { envelopeKey, keyOf, type Local } from './local.ts';
 import {

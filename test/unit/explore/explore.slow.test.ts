@@ -5,17 +5,17 @@ import {
   type RaftEvent,
   type RaftState,
   step,
-} from '../../../../src/raft/index.ts';
-import { NO_HISTORY, recordLocal } from '../../../../src/testkit/explorer/history.ts';
-import { DEFAULT_SCOPE, explore } from '../../../../src/testkit/explorer/index.ts';
-import { createLocal, type Local } from '../../../../src/testkit/explorer/local.ts';
+} from '../../../src/raft/index.ts';
+import { NO_HISTORY, recordLocal } from '../../../tools/explore/history.ts';
+import { DEFAULT_SCOPE, explore } from '../../../tools/explore/index.ts';
+import { createLocal, type Local } from '../../../tools/explore/local.ts';
 import {
   elections,
   promotion,
   reads,
   replacement,
   small,
-} from '../../../support/testkit/small-scopes.ts';
+} from '../../support/testkit/small-scopes.ts';
 
 describe('an exploration', () => {
   it('of the real core is complete and finds nothing, with the same figures each time', () => {
