@@ -66,6 +66,15 @@ test('a client follows the leader by default', async () => {
   expect(await client('ab', '').calls(3)).toBe('acc');
 });
 
+test('a client returns to a leader that has failed a call only after 10 s', async () => {
+  const { calls, world } = client('ab', '');
+  await calls(2);
+  world.down = 'c';
+  await calls(1);
+  world.down = '';
+  expect(await calls(12)).toBe('aaaaaaaaaacc');
+});
+
 const STAYING = { COXSWAIN_FOLLOW_LEADER: 'false' };
 
 test('without followLeader, a client returns to its first URL after 10 s', async () => {
