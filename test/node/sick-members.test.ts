@@ -106,6 +106,18 @@ describe('a slow disk', () => {
   });
 });
 
+test('while all disks hang, the leader accepts no more commands than its disk has room for', async () => {
+  const disks = await start();
+  for (const disk of Object.values(disks)) Object.assign(disk, { writeMs: 60_000 });
+  disks.a.freeBytes = 64 * 1024 ** 2 + 1000;
+  const large = { type: 'renew', lease: 'x'.repeat(2000) };
+  propose('a', large).catch(() => undefined);
+  await world.clock.advance(3000);
+  for (const disk of Object.values(disks)) Object.assign(disk, { writeMs: 0 });
+  await expect(world.value(write('a'))).rejects.toMatchObject({ code: 'ERR_DISK_FULL' });
+  await world.clock.advance(60_000);
+});
+
 describe('a follower with a hung disk', () => {
   test('takes and renews no lease, counts as failed, and recovers with its disk', async () => {
     const { c } = await start();

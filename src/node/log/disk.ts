@@ -13,7 +13,9 @@ export interface Disk {
   readonly isLow: boolean;
 }
 
-export function diskOf({ minFreeBytes, storage }: DiskOptions): Disk {
-  const { freeBytes, lastSyncMs } = storage.log.health?.() ?? {};
+/** `unwrittenBytes` are about to be written, and so do not count as free. */
+export function diskOf({ minFreeBytes, storage }: DiskOptions, unwrittenBytes = 0): Disk {
+  const { freeBytes: measured, lastSyncMs } = storage.log.health?.() ?? {};
+  const freeBytes = measured === undefined ? undefined : Math.max(0, measured - unwrittenBytes);
   return { freeBytes, lastSyncMs, isLow: freeBytes !== undefined && freeBytes < minFreeBytes };
 }

@@ -18,7 +18,7 @@ export interface LowDiskParts {
   readonly options: DiskOptions & LeaseCommandOptions & { readonly id: MemberId };
   readonly logger: Logger;
   readonly proposals: Pick<Proposals, 'queued'>;
-  readonly stalls: Pick<Stalls, 'setDiskLow' | 'setImpaired'>;
+  readonly stalls: Pick<Stalls, 'isSlow' | 'setDiskLow' | 'setImpaired'>;
 }
 
 /** The least time between two looks at the free space, each of which starts a system call. */
@@ -109,11 +109,13 @@ export class LowDisk {
   }
 
   #look(): Disk {
-    const { options, state } = this.#parts;
-    const disk = diskOf(options);
+    const { options, stalls, state } = this.#parts;
+    const { log } = state;
+    // While a write hangs, the entries behind it add up, and no measurement shows them.
+    const disk = diskOf(options, stalls.isSlow ? bytesOf(log, log.durable + 1, log.last + 1) : 0);
     const isRoomy = (disk.freeBytes ?? 0) - options.minFreeBytes > ROOMY_BYTES;
     this.#lookedAtMs = state.now;
-    this.#roomyAt = isRoomy ? state.log.last : undefined;
+    this.#roomyAt = isRoomy ? log.last : undefined;
     if (disk.isLow) {
       if (this.#lowAtMs === undefined) this.#report(disk);
       this.#lowAtMs = state.now;
@@ -121,7 +123,7 @@ export class LowDisk {
       this.#lowAtMs = undefined;
       this.#report(disk);
     }
-    this.#parts.stalls.setDiskLow(disk.isLow);
+    stalls.setDiskLow(disk.isLow);
     return disk;
   }
 
