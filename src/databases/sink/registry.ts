@@ -167,6 +167,30 @@ export function findFormerLists(
 }
 
 /**
+ * After a failover, the tables of a stream have new addresses. Its former lists no longer run, and
+ * would count as other sources. Returns their entries with the new addresses.
+ */
+export function moveFormerLists(
+  registry: Registry,
+  stream: string,
+  database: string,
+  feeds: readonly Feed[],
+): readonly RegistryEntry[] {
+  const own = registry.entries.find((entry) => entry.stream === stream);
+  if (own === undefined || !stream.startsWith(`${database}: `)) return [];
+  const left = own.feeds.filter((old) => !feeds.some((feed) => isSameFeed(feed, old)));
+  const move = (feed: Feed): Feed => {
+    if (!left.some((old) => isSameFeed(feed, old))) return feed;
+    const now = feeds.find((each) => isSameFeed(each, { ...feed, source: each.source }));
+    return { ...feed, source: now?.source ?? feed.source };
+  };
+  const former = findFormerLists(registry, stream, database, left);
+  return registry.entries
+    .filter((entry) => former.includes(entry.stream))
+    .map((entry) => ({ ...entry, feeds: entry.feeds.map(move) }));
+}
+
+/**
  * The unregistered streams that may write `table` from another database than `database`. Only their
  * names are known, which list the source and the tables unless the host has chosen the name.
  */

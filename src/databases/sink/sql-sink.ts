@@ -45,8 +45,10 @@ import {
   findFormerLists,
   findRivals,
   isEmpty,
+  moveFormerLists,
   NO_STREAMS,
   type Registry,
+  type RegistryEntry,
   writeEntry,
 } from './registry.ts';
 import type { SourceInspector, StoredColumn, WriteMode } from './schema.ts';
@@ -258,11 +260,17 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     return { database: this.#dialect.label, stream, hasCursor, registry: this.#registry, deletes };
   }
 
-  /** Earlier builds have always written as the origin. */
-  #learn(name: string, hasCursor: boolean, registry: Registry): void {
+  /** Returns the entries of other streams that have to be stored again. */
+  #learn(name: string, hasCursor: boolean, registry: Registry): readonly RegistryEntry[] {
     const entry = registry.entries.find(({ stream }) => stream === name);
+    // Earlier builds have always written as the origin.
     this.#stream = { name, mode: hasCursor ? (entry?.writeAs ?? 'origin') : undefined };
-    this.#registry = registry;
+    const { feeds, source } = this.#schema ?? {};
+    const database = source?.description.database ?? '';
+    const moved = moveFormerLists(registry, name, database, [...(feeds?.values() ?? [])]);
+    const current = (old: RegistryEntry) => moved.find((it) => it.stream === old.stream) ?? old;
+    this.#registry = { ...registry, entries: registry.entries.map(current) };
+    return moved;
   }
 
   async open(
@@ -328,7 +336,9 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       takeOver,
     });
     yield* wait(streams.setFence(stream, claim.fencingToken));
-    this.#learn(stream, cursor !== undefined, registry);
+    for (const moved of this.#learn(stream, cursor !== undefined, registry)) {
+      yield* wait(streams.setProgress(entryName(moved.stream), writeEntry(moved)));
+    }
     if (!this.#options.isTwoWay) {
       const owners = this.#ownership(stream, cursor !== undefined);
       refuseCutOver(schema, owners);

@@ -7,6 +7,7 @@ import type { RowWriter, TableStep } from '../../../src/databases/sink/dialect.t
 import {
   entryName,
   findRivals,
+  moveFormerLists,
   readRegistry,
   writeEntry,
 } from '../../../src/databases/sink/registry.ts';
@@ -36,6 +37,20 @@ test('an entry of the registry counts only while its stream has a cursor', () =>
     return findRivals(registry, 'other', { ...feed, source: 'south' });
   };
   expect([rivals('ñ', 'other'), rivals('other')]).toEqual([['ñ'], []]);
+});
+
+test('after a failover, only the former lists of an unnamed stream move with it', () => {
+  const feed = (source: string) => ({ table: 't', source, filter: '', upstream: [] });
+  const sources = { 'db: t': 'old', 'db: t, u': 'old', 'db: t, v': 'other shop', named: 'old' };
+  const entries = Object.entries(sources).map(([stream, it]) => ({ stream, feeds: [feed(it)] }));
+  const moved = (stream: string, source: string) =>
+    moveFormerLists({ entries }, stream, 'db', [feed(source)]);
+  expect(moved('db: t, u', 'new')).toEqual([{ stream: 'db: t', feeds: [feed('new')] }]);
+  expect([moved('db: t, u', 'old'), moved('named', 'new'), moved('db: w', 'new')]).toEqual([
+    [],
+    [],
+    [],
+  ]);
 });
 
 test.each([
