@@ -115,7 +115,7 @@ for (const kind of ['mariadb', 'mysql'] as const) {
       await expect(starting).rejects.toThrow(/run set \w+ binlog_format = 'ROW'/);
     });
 
-    test('causes a copy if it was purged, and a stop if it was reset', async () => {
+    test('causes a copy if it was purged, and a stop if that hides a drop, or it was reset', async () => {
       const target = await db.start(['items']);
       await target.sync.close();
       await db.run('insert into items values (2); flush binary logs');
@@ -128,7 +128,10 @@ for (const kind of ['mariadb', 'mysql'] as const) {
       const { copied, rows, sync } = await db.start(['items'], { target });
       expect([rows('items'), copied()]).toEqual([['1', '2'], ['items']]);
       await sync.close();
-      await db.run(`delete from items; ${reset}`);
+      await db.run('drop table items; create table items (id int primary key); flush binary logs');
+      await expect.poll(purge).toHaveLength(1);
+      await expect(db.start(['items'], { target })).rejects.toThrow('dropped and created again');
+      await db.run(reset);
       await expect(db.start(['items'], { target })).rejects.toThrow('was reset');
       expect(rows('items')).toEqual(['1', '2']);
     });

@@ -300,6 +300,26 @@ describe.skipIf(mariadb === undefined)('the binary log', () => {
     expect((await db.start(['items'], { target, onLost: 'resync' })).rows('items')).toEqual([]);
   });
 
+  test.each([
+    ['for deleted rows', /left join/s],
+    ['for its rows', / limit \d\d/s],
+  ])('keeps the target if a table is replaced while a copy asks %s', async (_, asking) => {
+    await db.run(ITEMS);
+    let isArmed = false;
+    const from = intercept(async (text, query) => {
+      if (!isArmed || !asking.test(text)) return query();
+      isArmed = false;
+      const row = asking.source.includes('limit') ? '(1, 7)' : '(2, 7)';
+      await db.run(`drop table items; create table items (id int primary key, n int);
+        insert into items values ${row}`);
+      return query();
+    });
+    const { rows, sync } = await db.start(['items'], { from });
+    isArmed = true;
+    await expect(sync.copy().then(() => sync.caughtUp())).rejects.toThrow('dropped and created');
+    expect(rows('items')).toEqual(['1,0']);
+  });
+
   test('remembers a dropped table while the others continue', async () => {
     await db.run(`${ITEMS}; create table other (id int primary key)`);
     const { rows, sync } = await db.start(['items', 'other'], { pollMs: 10 });

@@ -351,6 +351,8 @@ class Run {
     const world = this.#world;
     await this.#stream.start();
     if (!world.readsLog) return;
+    // A stream stops if the purged part of the log has rebuilt a table.
+    if (action === 'purge log') await this.#check();
     if (new Dice(step.salt).chance(0.5)) await this.#stream.stop();
     for (const write of ['insert', 'delete'] as const) await this.#application.write(write, step);
     world.trace(action);

@@ -56,6 +56,7 @@ export class BinlogSource extends MysqlTableReader implements ChangeSource {
   #definitions: string | undefined;
   #cursor: BinlogCursor | undefined;
   #tail: BinlogTail | undefined;
+  #rounds: LogRounds | undefined;
   #batches: LogBatches | undefined;
   /** The snapshot serves a sink that has stored this, or more. Undefined within a round. */
   #delivered: LogProgress | undefined;
@@ -145,6 +146,7 @@ export class BinlogSource extends MysqlTableReader implements ChangeSource {
     const parts = { database, clock, settings, graph, tail, snapshot: this.#snapshot };
     const rounds = new LogRounds({ ...parts, ...place, tables, recent: this.#recent });
     [this.#cursor, this.#tail, this.#delivered] = [cursor, tail, cursor.binlog];
+    this.#rounds = rounds;
     this.#batches = new LogBatches(rounds, tables, this.unreadable);
     this.#isRemovalDue = true;
     if (known === undefined) await rounds.begin(signal);
@@ -196,14 +198,29 @@ export class BinlogSource extends MysqlTableReader implements ChangeSource {
   }
 
   override async readPage(query: PageQuery, signal: AbortSignal): Promise<readonly Change[]> {
-    return this.#remember(await super.readPage(query, signal));
+    return this.#remember(await this.#checked(super.readPage(query, signal), signal));
   }
 
   override async readRows(
     keys: readonly RowKey[],
     signal: AbortSignal,
   ): Promise<readonly Change[]> {
-    return this.#remember(await super.readRows(keys, signal));
+    return this.#remember(await this.#checked(super.readRows(keys, signal), signal));
+  }
+
+  override findMissing(keys: readonly RowKey[], signal: AbortSignal): Promise<readonly Change[]> {
+    return this.#checked(super.findMissing(keys, signal), signal);
+  }
+
+  async #checked(
+    reading: Promise<readonly Change[]>,
+    signal: AbortSignal,
+  ): Promise<readonly Change[]> {
+    const rounds = this.#rounds;
+    const changes = await reading;
+    if (rounds === undefined || changes.length === 0) return changes;
+    await withConnection(this.#options.database, signal, (it) => rounds.checkTables(it, signal));
+    return changes;
   }
 
   #remember(changes: readonly Change[]): readonly Change[] {
@@ -265,6 +282,7 @@ export class BinlogSource extends MysqlTableReader implements ChangeSource {
   }
 
   close(): void {
+    this.#rounds = undefined;
     this.#tail?.close();
     this.#snapshot.replace();
   }

@@ -50,6 +50,7 @@ export class LogBatches {
       if (!isInSnapshot) await beginSnapshot(connection);
       changes = await this.#readRows(connection, keys);
       await connection.query('commit');
+      if (!isInSnapshot) await this.#rounds.checkTables(connection, signal);
       if (keys.size === 0) batches.shift();
     }
     this.#round = batches.length > 0 ? round : undefined;

@@ -6,7 +6,6 @@ import { hasLostTrait, traitsOf } from '../../shared/table-traits.ts';
 import type { MysqlLayouts } from '../mysql-layouts.ts';
 import {
   hasTransactions,
-  isMariadb,
   type LogPlace,
   type LogSettings,
   positionOf,
@@ -69,11 +68,14 @@ export async function findLoss(
   if (size !== undefined) return Number(size) < offset ? RESET : undefined;
   const first = { file: String(files[0]?.[0]), offset: 0 };
   if (positionOf(first) < positionOf(known.binlog)) return RESET;
-  // Unrelated servers of MariaDB often have the same id, but not the same numbers for their tables.
+  // Only the log could tell `optimize` from a drop. Besides, unrelated servers of MariaDB often have
+  // the same id, but not the same numbers for their tables.
   const names = Object.keys(now.layouts).filter((name) => known.layouts[name]);
-  const isForeign = names.length > 0 && names.every((name) => isRebuilt(name, known, now));
-  if (isMariadb(settings) && isForeign) return RESET;
-  return missedChanges(`the binary log ${file} has been purged`);
+  const rebuilt = names.filter((name) => isRebuilt(name, known, now));
+  const purged = `the binary log ${file} has been purged`;
+  if (rebuilt.length === 0) return missedChanges(purged);
+  const doubt = 'has since been rebuilt, or dropped and created again, or this is another server';
+  return otherHistory(`${purged}, and table ${rebuilt[0]} ${doubt}`);
 }
 
 /** Whether InnoDB has another file for the table, or for one of its partitions. */

@@ -38,6 +38,7 @@ import {
 import type { BinlogTail } from './log-tail.ts';
 import type { LoggedTransaction } from './log-transactions.ts';
 import type { TouchedRow } from './logged-keys.ts';
+import type { LogGap } from './logged-statements.ts';
 import type { RecentKeys } from './recent-keys.ts';
 
 export interface BinlogRound {
@@ -126,6 +127,27 @@ export class LogRounds {
     }
   }
 
+  /**
+   * Throws if rows that were read outside the snapshot of a round may be those of a new table with
+   * an old name. A statement that replaces a table is in the log before that table can be read.
+   */
+  async checkTables(connection: SqlConnection, signal: AbortSignal): Promise<void> {
+    const { settings, tail } = this.#parts;
+    await this.#checkServer(connection);
+    const end = positionOf(await readLogEnd(connection, settings));
+    await tail.reach(end, signal);
+    this.#gapsIn(tail.transactions.upTo(end));
+  }
+
+  /** Returns the gaps that have caused no copy yet. Throws if one outdates a table's description. */
+  #gapsIn(transactions: readonly LoggedTransaction[]): readonly LogGap[] {
+    const { checked, database } = this.#parts;
+    const gaps = transactions.flatMap(({ end, gaps: own }) => (end > checked ? own : []));
+    const altered = gaps.find(({ kind }) => kind !== 'written');
+    if (altered) throw migratedSource(database, `table ${altered.table} may have been altered`);
+    return gaps;
+  }
+
   #advance(visible: LogPlace | undefined, seen: string | undefined, end: BinlogPosition): void {
     const { settings, tail } = this.#parts;
     this.#from = { ...this.#from, seen };
@@ -159,11 +181,8 @@ export class LogRounds {
     connection: SqlConnection,
     transactions: readonly LoggedTransaction[],
   ): Promise<Pick<BinlogRound, 'batches' | 'gaps'>> {
-    const { checked, database, graph, recent, snapshot, tables } = this.#parts;
-    const logged = transactions.flatMap(({ end, gaps }) => (end > checked ? gaps : []));
-    const altered = logged.find(({ kind }) => kind !== 'written');
-    if (altered) throw migratedSource(database, `table ${altered.table} may have been altered`);
-    const gaps = spreadGaps(graph, logged);
+    const { graph, recent, snapshot, tables } = this.#parts;
+    const gaps = spreadGaps(graph, this.#gapsIn(transactions));
     const batches: LoggedKeys[] = [];
     const unchecked = new Set(tables);
     for (const rows of intoBatches(transactions)) {

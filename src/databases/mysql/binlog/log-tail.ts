@@ -30,8 +30,8 @@ export class BinlogTail {
   readonly #instance: string;
   readonly #clock: Clock;
   readonly #connection: LogConnection;
-  readonly #arrival: Wakeup;
-  #wanted: BinlogPosition | undefined;
+  /** The positions for which calls of `reach` wait. */
+  readonly #wanted = new Map<Wakeup, BinlogPosition>();
   #failure: Error | undefined;
 
   constructor({ clock, instance, options, Reader, start, tables, watched }: LogTailParts) {
@@ -40,7 +40,6 @@ export class BinlogTail {
     this.transactions = transactions;
     this.#clock = clock;
     this.#instance = instance;
-    this.#arrival = new Wakeup(clock);
     this.#connection = connectToLog(Reader, {
       options,
       start,
@@ -54,9 +53,9 @@ export class BinlogTail {
       onEvent: (event) => {
         if (this.#failure !== undefined) return;
         transactions.add(event, clock.now());
-        if (this.#wanted === undefined || transactions.reached < this.#wanted) return;
-        this.#wanted = undefined;
-        this.#arrival.wake();
+        for (const [{ wake }, position] of this.#wanted) {
+          if (transactions.reached >= position) wake();
+        }
       },
       onUndecodable: ({ message }) => transactions.loseAll(`an event is unreadable: ${message}`),
       onEnd: (error) => this.#end(error),
@@ -65,7 +64,7 @@ export class BinlogTail {
 
   #end(error: Error): void {
     this.#failure ??= error;
-    this.#arrival.wake();
+    for (const { wake } of this.#wanted.keys()) wake();
   }
 
   /** Behind one address, there may be several servers. */
@@ -84,8 +83,10 @@ export class BinlogTail {
       // A heartbeat is no progress: the server then has nothing more to send.
       if (now[0] > bytes + MAX_HEARTBEAT_BYTES) [bytes, heardMs] = now;
       if (now[1] - heardMs >= SILENCE_MS) throw new Error('the binary log has gone silent');
-      this.#wanted = position;
-      await this.#arrival.pause(SILENCE_MS, signal);
+      const arrival = new Wakeup(this.#clock);
+      this.#wanted.set(arrival, position);
+      await arrival.pause(SILENCE_MS, signal);
+      this.#wanted.delete(arrival);
     }
   }
 
