@@ -28,16 +28,25 @@ export function tooBusy(): HttpError {
   return new HttpError(429, 'ERR_QUEUE_FULL', message);
 }
 
-async function untilRoom(
+/**
+ * Calls `use` once there is room, or with `true` if the wait has ended without room. The call comes
+ * directly after the check, before another request can take the room.
+ */
+export async function whenRoom<T>(
   { parts: { clock, closing }, reservation }: WaitingRequest,
   dueMs: number,
-): Promise<void> {
-  for (;;) {
-    const isOver = clock.now() >= dueMs || closing.aborted;
-    if (isOver || reservation.isReleased()) throw tooBusy();
-    if (reservation.hasRoom()) return;
-    await pause(clock, LOOK_MS, closing);
+  use: (isOver: boolean) => T,
+): Promise<Awaited<T>> {
+  for (; ; await pause(clock, LOOK_MS, closing)) {
+    const isOver = clock.now() >= dueMs || closing.aborted || reservation.isReleased();
+    if (isOver || reservation.hasRoom()) return await use(isOver);
   }
+}
+
+function untilRoom(waiter: WaitingRequest, dueMs: number): Promise<void> {
+  return whenRoom(waiter, dueMs, (isOver) => {
+    if (isOver) throw tooBusy();
+  });
 }
 
 /**

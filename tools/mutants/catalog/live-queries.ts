@@ -22,9 +22,9 @@ export const LIVE_QUERIES: readonly Mutant[] = [
     source: GUIDE,
     edits: [
       {
-        file: 'src/http/calls/query-polls.ts',
-        find: 'this.#replies(current, news, ended)',
-        replace: 'this.#replies(principal, news, ended)',
+        file: 'src/http/calls/long-polls.ts',
+        find: 'build(current, room())',
+        replace: 'build(principal, room())',
       },
     ],
   },
