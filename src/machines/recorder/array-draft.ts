@@ -3,6 +3,7 @@
 import { refusedWrite } from '../values/large-map/index-scope.ts';
 import { DRAFT } from '../values/slices/state-walk.ts';
 import { keptIndexes } from './array-differences.ts';
+import { ARRAY_WALKS, type WalkedList } from './array-walks.ts';
 import { type ChangeCollector, checkTable, type TableDraft } from './change-collector.ts';
 import type { RowChange } from './change-format.ts';
 import { ABSENT, DraftRow } from './draft-row.ts';
@@ -23,6 +24,7 @@ interface Shown {
 /** The generic methods of `Array` would move every row, and so read and log them all. */
 const METHODS = {
   __proto__: null,
+  ...ARRAY_WALKS,
   splice(this: Shown, ...given: unknown[]): unknown[] {
     const { length } = this;
     const [start, wanted] = [given[0], given[1]].map((each) => Math.trunc(each as number) || 0) as [
@@ -46,14 +48,16 @@ const METHODS = {
   },
 };
 
-export class ArrayDraft extends DraftTraps implements TableDraft {
+export class ArrayDraft extends DraftTraps implements TableDraft, WalkedList {
   readonly #access: StateAccess;
   readonly #base: List;
   readonly #items: ListOverlay;
   /** A row that is appended needs no splice, so the pushes between two shifts do not part them. */
   readonly #splices: (RowChange & { kind: 'splice' })[] = [];
   /** The rows that a command has read. `sort` moves their copies to other slots. */
-  readonly #copied: (readonly [copy: unknown, stored: object, row: DraftRow])[] = [];
+  readonly #copied: DraftRow[] = [];
+  /** What the base holds for each of those rows. `was` differs if the row has got defaults. */
+  readonly #stored: object[] = [];
   #hadHoles = false;
   #isSorted = false;
 
@@ -65,9 +69,9 @@ export class ArrayDraft extends DraftTraps implements TableDraft {
   }
 
   get(_: object, key: string | symbol): unknown {
-    if (key === 'length') return this.#length;
+    if (key === 'length') return this.length;
     const index = indexIn(key);
-    if (index >= 0) return index < this.#length ? this.#read(index) : undefined;
+    if (index >= 0) return this.rowAt(index);
     if (key === DRAFT) return this;
     if (key === 'sort') this.#isSorted = true;
     return Reflect.get(METHODS, key) ?? Reflect.get(Array.prototype, key);
@@ -96,8 +100,21 @@ export class ArrayDraft extends DraftTraps implements TableDraft {
   }
 
   ownKeys(): string[] {
-    const keys = Array.from({ length: this.#length }, (_, index) => String(index));
+    const keys = Array.from({ length: this.length }, (_, index) => String(index));
     return [...keys.filter((key) => this.owns(key)), 'length'];
+  }
+
+  get length(): number {
+    this.#access.checkOpen(this.field);
+    return this.#items.length;
+  }
+
+  hasRow(index: number): boolean {
+    return index < this.length && !(this.#hadHoles && this.#isHole(index));
+  }
+
+  rowAt(index: number): unknown {
+    return index < this.length ? this.#read(index) : undefined;
   }
 
   /** Returns the rows that it has removed. */
@@ -134,17 +151,18 @@ export class ArrayDraft extends DraftTraps implements TableDraft {
   }
 
   #addDifferences(changes: ChangeCollector, table: object, items: readonly unknown[]): boolean {
-    const read = new Map(this.#copied.map((copied) => [copied[0], copied]));
+    const read = new Map<unknown, number>(this.#copied.map(({ copy }, at) => [copy, at]));
+    const placeOf = (item: unknown) => read.get(item) ?? this.#copied.length;
     const kept = keptIndexes(
       this.#base,
-      items.map((item) => read.get(item)?.[1] ?? item),
+      items.map((item) => this.#stored[placeOf(item)] ?? item),
     );
     if (kept.every((index) => index < 0)) return false;
     changes.claim(this.field, table);
     this.#addSplices(changes, kept);
     for (const [at, item] of items.entries()) {
       const isNew = (kept[at] as number) < 0;
-      const row = isNew ? new DraftRow(ABSENT, item) : read.get(item)?.[2].with(item);
+      const row = isNew ? new DraftRow(ABSENT, item) : this.#copied[placeOf(item)]?.with(item);
       if (row !== undefined) changes.addRow(this.field, 'array', at, row);
     }
     return true;
@@ -166,7 +184,7 @@ export class ArrayDraft extends DraftTraps implements TableDraft {
 
   protected owns(key: string | symbol): boolean {
     const index = indexIn(key);
-    return index >= 0 && index < this.#length ? !this.#isHole(index) : key === 'length';
+    return index >= 0 ? this.hasRow(index) : key === 'length';
   }
 
   #isHole(index: number): boolean {
@@ -174,16 +192,14 @@ export class ArrayDraft extends DraftTraps implements TableDraft {
     return slot instanceof DraftRow && slot.now === ABSENT;
   }
 
-  get #length(): number {
-    this.#access.checkOpen(this.field);
-    return this.#items.length;
-  }
-
   #read(index: number): unknown {
     let slot = this.#items.at(index);
     if (needsCopy(slot)) {
       const row = this.#access.read(this.field, slot);
-      if (!this.#access.isQuery) this.#copied.push([row.now, slot, row]);
+      if (!this.#access.isQuery) {
+        this.#copied.push(row);
+        this.#stored.push(slot);
+      }
       this.#items.set(index, row);
       slot = row;
     }

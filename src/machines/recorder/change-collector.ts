@@ -8,7 +8,8 @@ import { LargeMap } from '../values/large-map/large-map.ts';
 import { checkedFlatKeys } from '../values/slices/flat-records.ts';
 import { DRAFT } from '../values/slices/state-walk.ts';
 import { ChangeWriter, type RowChange } from './change-format.ts';
-import { type Copies, checkedCopy, isStorablePrimitive } from './copy.ts';
+import { Copies } from './copies.ts';
+import { checkedCopy, isStorablePrimitive } from './copy.ts';
 import type { DraftRow } from './draft-row.ts';
 import { checkKey, holes, sharedObject, strayProperty } from './refusals.ts';
 import { isShareable, pathOfRow, pathOfTable, type Shape, type TableType } from './shapes.ts';
@@ -29,6 +30,14 @@ export interface TableDraft {
 /** Paths are only computed for errors. */
 type PathOfHolder = () => string;
 
+/** Rows of one table that were copied, and have not changed. */
+interface UnchangedRows {
+  readonly field: string | null;
+  readonly shape: Shape;
+  readonly keys: unknown[];
+  readonly rows: DraftRow[];
+}
+
 export class ChangeCollector {
   readonly all: RowChange[] = [];
   /** The changes that the turn has yet to see. The journal already has the others. */
@@ -37,7 +46,7 @@ export class ChangeCollector {
   #writer: ChangeWriter | undefined;
   /** The holder of each table, and of each object in a changed row. */
   readonly #holders = new SmallMap<object, PathOfHolder>();
-  readonly #unchanged: (readonly [copies: Iterable<object>, path: PathOfHolder])[] = [];
+  readonly #unchanged: UnchangedRows[] = [];
 
   constructor(access: StateAccess) {
     this.#access = access;
@@ -56,8 +65,14 @@ export class ChangeCollector {
   /** Adds a row that was read or written, if it has changed. */
   addRow(field: string | null, shape: Shape, key: unknown, row: DraftRow): void {
     if (row.isChanged) return this.#put(field, shape, key, row.now);
-    const copies = row.onlyCopy === undefined ? row.copies?.values() : [row.onlyCopy];
-    if (copies !== undefined) this.#unchanged.push([copies, () => pathOfRow(field, shape, key)]);
+    if (row.copy === undefined) return;
+    let table = this.#unchanged.at(-1);
+    if (table?.field !== field || table.shape !== shape) {
+      table = { field, shape, keys: [], rows: [] };
+      this.#unchanged.push(table);
+    }
+    table.keys.push(key);
+    table.rows.push(row);
   }
 
   /** Refuses a table that anything else holds too. */
@@ -82,10 +97,22 @@ export class ChangeCollector {
   /** Returns the bytes, or undefined if nothing has changed. */
   finish(): Uint8Array | undefined {
     if (this.#writer === undefined) return undefined;
-    for (const [copies, path] of this.#unchanged) {
-      for (const copy of copies) if (this.#holders.get(copy)) this.#claim(copy, path);
+    for (const table of this.#unchanged) {
+      for (let at = 0; at < table.rows.length; at++) {
+        const { copy, copies } = table.rows[at] as DraftRow;
+        this.#checkUnchanged(copy as object, table, at);
+        // The first pair is the row itself.
+        for (let part = 3; copies !== undefined && part < copies.pairs.length; part += 2) {
+          this.#checkUnchanged(copies.pairs[part] as object, table, at);
+        }
+      }
     }
     return this.#writer.finish();
+  }
+
+  /** Refuses an object of an unchanged row if a changed row holds that object too. */
+  #checkUnchanged(copy: object, table: UnchangedRows, at: number): void {
+    if (this.#holders.get(copy) !== undefined) this.#claim(copy, pathIn(table, at));
   }
 
   #put(field: string | null, shape: Shape, key: unknown, value: unknown): void {
@@ -102,9 +129,10 @@ export class ChangeCollector {
       this.#claim(value, path);
       return { ...value };
     }
-    const copies: Copies = new Map();
+    const copies = new Copies();
     const row = checkedCopy(value, copies, path);
-    for (const object of copies.keys()) this.#claim(object, path);
+    const { pairs } = copies;
+    for (let at = 0; at < pairs.length; at += 2) this.#claim(pairs[at] as object, path);
     return row;
   }
 
@@ -126,6 +154,10 @@ export class ChangeCollector {
     if (other === undefined) this.#holders.add(object, path);
     else if (!isShareable(object)) throw sharedObject(path(), other());
   }
+}
+
+function pathIn({ field, keys, shape }: UnchangedRows, at: number): PathOfHolder {
+  return () => pathOfRow(field, shape, keys[at]);
 }
 
 /** Refuses a table that has anything besides its rows. */

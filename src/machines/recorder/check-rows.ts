@@ -8,6 +8,7 @@ import type { Page } from '../values/large-map/page.ts';
 import { checkedFlatKeys, MAX_FLAT_BYTES } from '../values/slices/flat-records.ts';
 import { StateWalk } from '../values/slices/state-walk.ts';
 import { checkTable } from './change-collector.ts';
+import { Copies } from './copies.ts';
 import { checkedCopy, copyOf, storedCopy } from './copy.ts';
 import {
   checkKey,
@@ -175,7 +176,7 @@ class RowCheck {
       while (!walk.advance(Number.POSITIVE_INFINITY)) yield;
       const fault = walk.faultText(path);
       if (fault !== undefined) throw new RowError(`${fault}; ${USE_PLAIN_DATA}`);
-      if (this.#isRowShared) replace(key, storedCopy(row as object, new Map()));
+      if (this.#isRowShared) replace(key, storedCopy(row as object, new Copies()));
       const bytes = walk.writer.length;
       if (bytes > this.#maxBytes) throw unchangeableRow(path(), bytes, this.#maxBytes);
       // The search in a large row could not be done in slices.
@@ -222,7 +223,7 @@ class RowCheck {
     const embed = (value: object): undefined => {
       if (shapeOf(value) !== 'largeMap') return;
       // A copy of the row finds the whole path, and throws the usual refusal.
-      checkedCopy(this.#value, new Map(), () => pathOfRow(...this.#row));
+      checkedCopy(this.#value, new Copies(), () => pathOfRow(...this.#row));
     };
     return new StateWalk({ isValue: true, embed, visit, allowsGuards: () => true });
   }

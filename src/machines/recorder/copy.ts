@@ -10,11 +10,9 @@ import {
 } from '../../encoding/msgpackr/index.ts';
 import { isObject } from '../../lib/check-arguments.ts';
 import { DRAFT } from '../values/slices/state-walk.ts';
+import { Copies } from './copies.ts';
 import { MAX_DEPTH, NESTED_LARGE_MAP, RowError, TOO_DEEP, USE_PLAIN_DATA } from './refusals.ts';
-import { bytesIn, type Fields, setField, shapeOf } from './shapes.ts';
-
-/** Each object of a value, with its copy. */
-export type Copies = Map<object, object>;
+import { bytesIn, type Fields, itemsOf, setField, shapeOf } from './shapes.ts';
 
 /** Collects the path while the stack unwinds, so that values without a fault do not pay for it. */
 class UncopiedPart {
@@ -28,7 +26,7 @@ class UncopiedPart {
 
 /** Returns a deep copy without drafts. Throws `RowError`, with a path that begins with `root`. */
 export function copyOf(value: unknown, root: string): unknown {
-  return isStorablePrimitive(value) ? value : checkedCopy(value, new Map(), () => root);
+  return isStorablePrimitive(value) ? value : checkedCopy(value, new Copies(), () => root);
 }
 
 /** Copies a value from the user's code. Throws `RowError` for a part that cannot be stored. */
@@ -55,7 +53,7 @@ export function shallowCopy(row: object): object | undefined {
 
 /** Like `storedCopy`, if nothing will compare the copy. */
 export function queryCopy(row: object): unknown {
-  return shallowCopy(row) ?? storedCopy(row, new Map());
+  return shallowCopy(row) ?? storedCopy(row, new Copies());
 }
 
 export function isStorablePrimitive(value: unknown): boolean {
@@ -121,13 +119,16 @@ class Copier {
   /** The most common row. A spread is several times as fast as setting each field. */
   #storedRecord(value: object, depth: number): object {
     const copy = this.#keep<Fields>(value, { ...value });
-    for (const key of Object.keys(copy)) {
-      if (isObject(copy[key])) copy[key] = this.copy(copy[key], depth + 1);
+    for (const key in value) {
+      const item = (value as Fields)[key];
+      if (isObject(item) && Object.hasOwn(value, key)) copy[key] = this.copy(item, depth + 1);
     }
     return copy;
   }
 
   #array(value: readonly unknown[], depth: number): object {
+    const items = this.#isChecked ? undefined : itemsOf(value);
+    if (items !== undefined) return this.#storedArray(value, items, depth);
     if (!(DRAFT in value || isDense(value))) {
       return this.#fields(value, new Array((value as unknown[]).length), depth);
     }
@@ -138,6 +139,14 @@ class Copier {
       throw within(error, `[${copy.length}]`);
     }
     return copy;
+  }
+
+  #storedArray(value: object, items: unknown[], depth: number): object {
+    this.#keep(value, items);
+    for (let at = 0; at < items.length; at++) {
+      if (isObject(items[at])) items[at] = this.copy(items[at], depth + 1);
+    }
+    return items;
   }
 
   #map(value: ReadonlyMap<unknown, unknown>, depth: number): object {
@@ -173,7 +182,7 @@ class Copier {
   }
 
   #keep<T extends object>(value: object, copy: T): T {
-    this.#copies.set(value, copy);
+    this.#copies.add(value, copy);
     return copy;
   }
 }

@@ -2,8 +2,8 @@
 // a comparison at the end tells whether the copy has changed.
 import { isDense } from '../../encoding/msgpackr/index.ts';
 import { isObject } from '../../lib/check-arguments.ts';
-import type { Copies } from './copy.ts';
-import { bytesIn, type Fields, shapeOf } from './shapes.ts';
+import type { Copies } from './copies.ts';
+import { bytesIn, type Fields, itemsOf, shapeOf } from './shapes.ts';
 
 /** What a new row was before, and what a hole in an array is now. */
 export const ABSENT: unique symbol = Symbol('absent');
@@ -13,31 +13,33 @@ export class DraftRow {
   readonly was: unknown;
   /** The value that the user's code sees. */
   now: unknown;
-  /** Undefined unless the stored value was copied. */
+  /** The copy that `now` was at first. Undefined unless the stored value was copied. */
+  readonly copy: object | undefined;
+  /** Exists if that copy may consist of several objects. */
   readonly copies: Copies | undefined;
-  /** In place of `copies`, if the stored value is a single object. */
-  readonly onlyCopy: object | undefined;
 
-  constructor(was: unknown, now: unknown, copies?: Copies, onlyCopy?: object) {
+  constructor(was: unknown, now: unknown, copy?: object, copies?: Copies) {
     this.was = was;
     this.now = now;
+    this.copy = copy;
     this.copies = copies;
-    this.onlyCopy = onlyCopy;
   }
 
   /** The same stored row with another value. */
   with(now: unknown): DraftRow {
-    return new DraftRow(this.was, now, this.copies, this.onlyCopy);
+    return new DraftRow(this.was, now, this.copy, this.copies);
   }
 
   /** Compares each object with its copy, one level deep, so a cycle needs no care. */
   get isChanged(): boolean {
-    const { onlyCopy } = this;
-    if (onlyCopy !== undefined) {
-      return this.now !== onlyCopy || !this.#hasSameParts(this.was as object, onlyCopy);
+    const { copy, copies, now, was } = this;
+    if (copy === undefined) return !this.#isSame(was, now);
+    if (now !== copy) return true;
+    if (copies === undefined) return !this.#hasSameParts(was as object, copy);
+    const { pairs } = copies;
+    for (let at = 0; at < pairs.length; at += 2) {
+      if (!this.#hasSameParts(pairs[at] as object, pairs[at + 1] as object)) return true;
     }
-    if (!this.#isSame(this.was, this.now)) return true;
-    for (const [was, now] of this.copies ?? []) if (!this.#hasSameParts(was, now)) return true;
     return false;
   }
 
@@ -50,26 +52,32 @@ export class DraftRow {
     if (shape !== shapeOf(now)) return false;
     if (shape === 'record') return this.#hasSameFields(was, now);
     if (shape === 'binary') return Buffer.compare(bytesIn(was), bytesIn(now)) === 0;
-    if (shape === 'array') {
-      const [old, items] = [was as unknown[], now as unknown[]];
-      if (old.length !== items.length) return false;
-      if (!isDense(old) || !isDense(items)) return this.#hasSameFields(old, items);
-      return old.every((item, at) => this.#isSame(item, items[at]));
-    }
+    if (shape === 'array') return this.#hasSameItems(was as unknown[], now as unknown[]);
     if (Reflect.ownKeys(now).length > 0) return false;
     if (shape === 'date') return Object.is((was as Date).getTime(), (now as Date).getTime());
     return this.#hasSameEntries(was as Map<unknown, unknown>, now as Map<unknown, unknown>);
   }
 
+  #hasSameItems(was: readonly unknown[], now: readonly unknown[]): boolean {
+    if (was.length !== now.length) return false;
+    if (itemsOf(was) === undefined || !isDense(now)) return this.#hasSameFields(was, now);
+    for (let at = 0; at < was.length; at++) if (!this.#isSame(was[at], now[at])) return false;
+    return true;
+  }
+
   #hasSameFields(was: object, now: object): boolean {
-    const [old, keys] = [Object.keys(was), Object.keys(now)];
+    const keys = Object.keys(was);
+    let count = 0;
+    for (const key in now) {
+      // The loop also meets what a program has added to a prototype.
+      if (key !== keys[count] && !Object.hasOwn(now, key)) continue;
+      if (key !== keys[count++]) return false;
+      if (!this.#isSame((was as Fields)[key], (now as Fields)[key])) return false;
+    }
     return (
-      old.length === keys.length &&
-      old.every(
-        (key, at) => key === keys[at] && this.#isSame((was as Fields)[key], (now as Fields)[key]),
-      ) &&
+      count === keys.length &&
       // A hidden property counts as a change, so that it is refused and not dropped.
-      Object.getOwnPropertyNames(now).length === keys.length + (Array.isArray(now) ? 1 : 0) &&
+      Object.getOwnPropertyNames(now).length === count + (Array.isArray(now) ? 1 : 0) &&
       Object.getOwnPropertySymbols(now).length === 0 &&
       (Object.getPrototypeOf(was) === null) === (Object.getPrototypeOf(now) === null)
     );

@@ -1,14 +1,12 @@
 // The drafts of a top-level Map and a top-level Set.
 import { type ChangeCollector, checkTable, type TableDraft } from './change-collector.ts';
+import { DraftIterator, END } from './draft-iterator.ts';
 import { ABSENT, DraftRow } from './draft-row.ts';
-import { type Keyed, KeyedOverlay } from './overlays.ts';
+import { KeyCursor, type Keyed, KeyedOverlay } from './overlays.ts';
 import { checkKey } from './refusals.ts';
 import { indexIn, pathOfTable, shapeOf } from './shapes.ts';
 import { checkShownTable, shownTable } from './shown-table.ts';
 import { needsCopy, type StateAccess } from './state-access.ts';
-
-/** The parent of all built-in iterators, with helpers such as `map` where the runtime has them. */
-export const ITERATOR: object = Object.getPrototypeOf(Object.getPrototypeOf([].values()));
 
 /** Logging a row takes about as many bytes as deleting this many. */
 const DELETIONS_PER_ROW = 8;
@@ -39,7 +37,7 @@ export class DraftRows {
   get(key: unknown): unknown {
     this.access.checkOpen(this.field, key);
     const slot = this.#overlay.get(key);
-    if (!needsCopy(slot)) return slot instanceof DraftRow ? this.access.show(slot) : slot;
+    if (!needsCopy(slot)) return this.#show(slot);
     const row = this.read(key, slot);
     this.#overlay.replace(key, row);
     return this.access.show(row);
@@ -62,30 +60,23 @@ export class DraftRows {
     this.#writable.clear();
   }
 
-  /** Leaving a loop early does not end this iterator, or that of a Map. */
   iterate<T>(read: (key: unknown) => T): IterableIterator<T> {
-    const keys = this.#readable.keys();
-    const iterator = Object.create(ITERATOR);
-    iterator.next = () => {
-      this.access.checkOpen(this.field);
-      const step = keys.next();
-      return step.done === true ? step : { done: false, value: read(step.value) };
-    };
-    return iterator;
+    return this.#walk((cursor) => read(cursor.key));
   }
 
   values(): IterableIterator<unknown> {
-    return this.iterate((key) => this.get(key));
+    return this.#walk((cursor) => this.#rowAt(cursor));
   }
 
   entries(): IterableIterator<[unknown, unknown]> {
-    return this.iterate((key) => [key, this.get(key)]);
+    return this.#walk((cursor) => [cursor.key, this.#rowAt(cursor)]);
   }
 
   /** The rows that were read or written. */
   used(): readonly DraftRow[] {
-    const { added, replaced } = this.#overlay;
-    return [...(replaced?.values() ?? []), ...(added?.values() ?? [])] as DraftRow[];
+    const rows: DraftRow[] = [];
+    this.#overlay.forEachOwn((row) => rows.push(row as DraftRow));
+    return rows;
   }
 
   /** Like `TableDraft.finishAs`, for a table with these entries. */
@@ -116,12 +107,11 @@ export class DraftRows {
   }
 
   finishRows(changes: ChangeCollector, finishRow: (row: DraftRow, key: unknown) => void): void {
-    const { added, deleted, isCleared, replaced } = this.#overlay;
+    const { deleted, isCleared } = this.#overlay;
     const { field } = this;
     if (isCleared) changes.add({ kind: 'clear', field });
     for (const key of deleted ?? []) changes.add({ kind: 'delete', field, key });
-    (replaced as Map<unknown, DraftRow> | undefined)?.forEach(finishRow);
-    (added as Map<unknown, DraftRow> | undefined)?.forEach(finishRow);
+    this.#overlay.forEachOwn(finishRow as (row: unknown, key: unknown) => void);
   }
 
   protected read(_key: unknown, stored: object): DraftRow {
@@ -130,6 +120,24 @@ export class DraftRows {
 
   protected checkWritable(): void {
     this.access.checkWritable(this.field);
+  }
+
+  #walk<T>(read: (cursor: KeyCursor) => T): IterableIterator<T> {
+    this.access.checkOpen(this.field);
+    const cursor = new KeyCursor();
+    return new DraftIterator(() => (this.#readable.advance(cursor) ? read(cursor) : END));
+  }
+
+  #rowAt(cursor: KeyCursor): unknown {
+    const slot = this.#overlay.getAt(cursor);
+    if (!needsCopy(slot)) return this.#show(slot);
+    const row = this.read(cursor.key, slot);
+    this.#overlay.replaceAt(cursor, row);
+    return this.access.show(row);
+  }
+
+  #show(slot: unknown): unknown {
+    return slot instanceof DraftRow ? this.access.show(slot) : slot;
   }
 
   /** The stored keys that can keep their places. A key that is put again comes last. */

@@ -43,15 +43,31 @@ export class KeyedFields implements Keyed {
   }
 }
 
+/** Where one walk over a `KeyedOverlay` is. */
+export class KeyCursor {
+  key: unknown;
+  /** The position of the next key in the base. */
+  position = 0;
+  /** True if no walk has met the key before. */
+  isFirstVisit = false;
+  /** Exists once the walk has left the base. */
+  added: Iterator<unknown> | undefined;
+}
+
 export class KeyedOverlay implements Keyed {
   isCleared = false;
   /** The keys of the base that were deleted. */
   deleted: Set<unknown> | undefined;
-  /** The values of keys that keep their place in the base. */
-  replaced: Map<unknown, unknown> | undefined;
   /** The entries that follow those of the base. */
   added: Map<unknown, unknown> | undefined;
   readonly #base: Keyed;
+  /** The values of keys that keep their place in the base. */
+  #replaced: Map<unknown, unknown> | undefined;
+  /**
+   * More of those, from walks: each key is followed by its value. Hashing these keys would take much
+   * of the time of a walk, so that waits until somebody asks for a key.
+   */
+  #walked: unknown[] | undefined;
   /** The keys of the base so far. Those before `first` are deleted, so a queue stays linear. */
   #listed:
     | { readonly keys: unknown[]; readonly rest: Iterator<unknown>; first: number }
@@ -66,6 +82,15 @@ export class KeyedOverlay implements Keyed {
     return left + (this.added?.size ?? 0);
   }
 
+  get replaced(): Map<unknown, unknown> | undefined {
+    const walked = this.#walked;
+    if (walked === undefined) return this.#replaced;
+    this.#replaced ??= new Map();
+    for (let at = 0; at < walked.length; at += 2) this.#replaced.set(walked[at], walked[at + 1]);
+    this.#walked = undefined;
+    return this.#replaced;
+  }
+
   has(key: unknown): boolean {
     return this.#isInBase(key) || this.added?.has(key) === true;
   }
@@ -73,7 +98,7 @@ export class KeyedOverlay implements Keyed {
   get(key: unknown): unknown {
     if (this.added?.has(key)) return this.added.get(key);
     if (this.#isGone(key)) return undefined;
-    return this.replaced?.has(key) ? this.replaced.get(key) : this.#base.get?.(key);
+    return this.#inBase(this.replaced, key);
   }
 
   set(key: unknown, value: unknown): void {
@@ -83,7 +108,7 @@ export class KeyedOverlay implements Keyed {
 
   /** Like `set`, for a key whose value `get` has just found in the base. */
   replace(key: unknown, value: unknown): void {
-    this.replaced = (this.replaced ?? new Map()).set(key, value);
+    this.#replaced = (this.replaced ?? new Map()).set(key, value);
   }
 
   delete(key: unknown): boolean {
@@ -96,24 +121,60 @@ export class KeyedOverlay implements Keyed {
   clear(): void {
     this.isCleared = this.#base.size > 0;
     this.deleted = undefined;
-    this.replaced = undefined;
+    this.#replaced = undefined;
+    this.#walked = undefined;
     this.added?.clear();
   }
 
-  /** Like the iterator of a Map, it sees the changes that are made while it runs. */
   *keys(): Generator<unknown, undefined, undefined> {
+    for (const cursor = new KeyCursor(); this.advance(cursor); ) yield cursor.key;
+  }
+
+  /** Returns false behind the last key. Like the iterator of a Map, it sees all changes. */
+  advance(cursor: KeyCursor): boolean {
     this.#listed ??= { keys: [], rest: this.#base.keys(), first: 0 };
     const listed = this.#listed;
-    for (let at = listed.first; !this.isCleared; at++) {
-      if (at === listed.keys.length) {
+    while (cursor.added === undefined && !this.isCleared) {
+      const at = Math.max(cursor.position, listed.first);
+      cursor.isFirstVisit = at === listed.keys.length;
+      if (cursor.isFirstVisit) {
         const { done, value } = listed.rest.next();
         if (done === true) break;
         listed.keys.push(value);
       }
-      if (!this.#isGone(listed.keys[at])) yield listed.keys[at];
-      else if (at === listed.first) listed.first++;
+      cursor.position = at + 1;
+      cursor.key = listed.keys[at];
+      if (!this.#isGone(cursor.key)) return true;
+      if (at === listed.first) listed.first++;
     }
-    yield* this.added?.keys() ?? [];
+    cursor.added ??= (this.added ?? []).keys();
+    const { done, value } = cursor.added.next();
+    cursor.isFirstVisit = false;
+    cursor.key = value;
+    return done !== true;
+  }
+
+  /** Like `get`, for the key to which the cursor has just advanced. */
+  getAt({ isFirstVisit, key }: KeyCursor): unknown {
+    return isFirstVisit ? this.#inBase(this.#replaced, key) : this.get(key);
+  }
+
+  /** Like `replace`, if `getAt` has just returned the value of the base. */
+  replaceAt({ key }: KeyCursor, value: unknown): void {
+    this.#walked ??= [];
+    this.#walked.push(key, value);
+  }
+
+  /** Visits the values that were set, first those of the keys that keep their places. */
+  forEachOwn(visit: (value: unknown, key: unknown) => void): void {
+    this.#replaced?.forEach(visit);
+    const walked = this.#walked ?? [];
+    for (let at = 0; at < walked.length; at += 2) visit(walked[at + 1], walked[at]);
+    this.added?.forEach(visit);
+  }
+
+  #inBase(replaced: ReadonlyMap<unknown, unknown> | undefined, key: unknown): unknown {
+    return replaced?.has(key) ? replaced.get(key) : this.#base.get?.(key);
   }
 
   #isGone(key: unknown): boolean {
@@ -132,7 +193,9 @@ export class ListOverlay implements List {
   #from = 0;
   #to: number;
   #tail: unknown[] = [];
-  /** By their index in the base. */
+  /** What was set in place of the first items of the base, as by a walk. */
+  readonly #leading: unknown[] = [];
+  /** The other items that were set, by their index in the base. None directly follows those. */
   readonly #replaced = new Map<number, unknown>();
 
   constructor(base: List) {
@@ -154,7 +217,7 @@ export class ListOverlay implements List {
   set(index: number, value: unknown): void {
     const inBase = this.#from + index - this.#head.length;
     if (index < this.#head.length) this.#head[index] = value;
-    else if (inBase < this.#to) this.#replaced.set(inBase, value);
+    else if (inBase < this.#to) this.#replace(inBase, value);
     else this.#tail[inBase - this.#to] = value;
   }
 
@@ -181,10 +244,12 @@ export class ListOverlay implements List {
   /** Visits the items that were set or moved. Those of the tail come last, in order. */
   forEachOwn(visit: (item: unknown, index: number) => void): void {
     this.#head.forEach(visit);
-    for (const [inBase, item] of this.#replaced) {
+    const visitInWindow = (item: unknown, inBase: number) => {
       const isInWindow = inBase >= this.#from && inBase < this.#to;
       if (isInWindow) visit(item, this.#head.length + inBase - this.#from);
-    }
+    };
+    this.#leading.forEach(visitInWindow);
+    this.#replaced.forEach(visitInWindow);
     for (const [at, item] of this.#tail.entries()) visit(item, this.#tailStart + at);
   }
 
@@ -192,7 +257,19 @@ export class ListOverlay implements List {
     return this.#head.length + this.#to - this.#from;
   }
 
+  #replace(inBase: number, value: unknown): void {
+    const leading = this.#leading;
+    const replaced = this.#replaced;
+    if (inBase > leading.length) return void replaced.set(inBase, value);
+    leading[inBase] = value;
+    while (replaced.size > 0 && replaced.has(leading.length)) {
+      leading.push(replaced.get(leading.length));
+      replaced.delete(leading.length - 1);
+    }
+  }
+
   #inWindow(inBase: number): unknown {
+    if (inBase < this.#leading.length) return this.#leading[inBase];
     const isReplaced = this.#replaced.size > 0 && this.#replaced.has(inBase);
     return isReplaced ? this.#replaced.get(inBase) : this.#base.at(inBase);
   }

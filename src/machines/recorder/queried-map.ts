@@ -4,10 +4,9 @@
 // would take most of the time of that walk, and waits until `get` is called.
 import { isObject } from '../../lib/check-arguments.ts';
 import { queryCopy } from './copy.ts';
-import { ITERATOR, KeyedDraft } from './keyed-drafts.ts';
+import { END, ITERATOR } from './draft-iterator.ts';
+import { KeyedDraft } from './keyed-drafts.ts';
 import type { StateAccess } from './state-access.ts';
-
-const END = Symbol('end');
 
 export class QueriedMap extends KeyedDraft {
   readonly #map: ReadonlyMap<unknown, unknown>;
@@ -62,7 +61,7 @@ export class QueriedMap extends KeyedDraft {
   }
 }
 
-/** With keys, it yields entries. */
+/** With keys, it yields entries. A `DraftIterator` would make the walk take half as long again. */
 class RowIterator<T> implements IterableIterator<T> {
   readonly #map: QueriedMap;
   readonly #keys: Iterator<unknown> | undefined;

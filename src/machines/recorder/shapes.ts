@@ -18,6 +18,7 @@ export type Fields = Record<string, unknown>;
 export function shapeOf(value: object): Exclude<Shape, 'object'> | undefined {
   const prototype: object | null = Object.getPrototypeOf(value);
   if (prototype === Object.prototype) return 'record';
+  if (prototype === Array.prototype && Array.isArray(value)) return 'array';
   if (prototype === Map.prototype && isMap(value)) return 'map';
   if (prototype === LargeMap.prototype && LargeMap.storeOf(value) !== undefined) return 'largeMap';
   const name = classNameOf(value);
@@ -60,6 +61,14 @@ export function indexIn(key: string | symbol): number {
   if (typeof key !== 'string') return -1;
   const index = Number(key) >>> 0;
   return String(index) === key && index < 2 ** 32 - 1 ? index : -1;
+}
+
+/** Undefined if the array has a hole or a named property. Unlike `isDense`, it ignores symbols. */
+export function itemsOf(array: readonly unknown[]): unknown[] | undefined {
+  const items = Object.values(array);
+  if (items.length !== array.length) return undefined;
+  for (let at = 0; at < items.length; at++) if (!(at in array)) return undefined;
+  return items;
 }
 
 export function setField(owner: object, key: string, value: unknown): void {

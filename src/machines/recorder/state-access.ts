@@ -2,7 +2,8 @@
 
 import { isProxy } from 'node:util/types';
 import { isObject } from '../../lib/check-arguments.ts';
-import { type Copies, queryCopy, shallowCopy, storedCopy } from './copy.ts';
+import { Copies } from './copies.ts';
+import { queryCopy, shallowCopy, storedCopy } from './copy.ts';
 import { DraftRow } from './draft-row.ts';
 import type { LostWrites } from './lost-writes.ts';
 import type { OldEntries } from './old-entries.ts';
@@ -131,9 +132,10 @@ export class StateAccess {
   copy(stored: object): DraftRow {
     if (this.isQuery) return new DraftRow(stored, queryCopy(stored));
     const shallow = shallowCopy(stored);
-    if (shallow !== undefined) return new DraftRow(stored, shallow, undefined, shallow);
-    const copies: Copies = new Map();
-    return new DraftRow(stored, storedCopy(stored, copies), copies);
+    if (shallow !== undefined) return new DraftRow(stored, shallow, shallow);
+    const copies = new Copies();
+    const copy = storedCopy(stored, copies) as object;
+    return new DraftRow(stored, copy, copy, copies);
   }
 
   /** Counts a write to a LargeMap at once, so that a command cannot make millions of them. */

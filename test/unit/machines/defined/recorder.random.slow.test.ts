@@ -32,7 +32,7 @@ function attempt(run) {
 
 /** Takes the next part of an incremental snapshot. It borrows its pages until it is read. */
 function partOf(snapshots, state) {
-  const contents = { state, version: 1, timers: {}, messages: {}, patches: {} };
+  const contents = { state, version: 1, timers: {}, messages: {}, patches: {}, records: {} };
   const steps = snapshots.capture(contents, 'changes');
   let step = steps.next();
   while (!step.done) step = steps.next();
