@@ -125,6 +125,31 @@ describe('a deadline of the state machine', () => {
     expect(await world.value(leader.propose('5'))).toMatchObject({ result: 1 });
   });
 
+  test('that follows a tick closely does not wait for a heartbeat', async () => {
+    const leader = await start(undefined, { heartbeatMs: 100, electionTimeoutMs: [1000, 2000] });
+    const alarm = alarms.get('a') as Alarm;
+    for (let count = 1; count <= 20; count++) {
+      await world.value(leader.propose('1'));
+      const due = alarm.dueMs ?? 0;
+      await world.clock.until(() => alarm.ticks.length === count);
+      expect(alarm.ticks.at(-1)).toBeLessThanOrEqual(due + 5);
+    }
+  });
+
+  test('that is always 1 ms ahead shares its tick with the next ones', async () => {
+    const make = () => {
+      const alarm = new Alarm();
+      return Object.assign(alarm, { nextDeadlineMs: () => (alarm.ticks.at(-1) ?? 0) + 1 });
+    };
+    const leader = await start(make, { heartbeatMs: 500, electionTimeoutMs: [1000, 2000] });
+    const before = leader.status().last;
+    await world.clock.advance(1000);
+    const logged = leader.status().last - before;
+    expect(logged).toBeGreaterThan(25);
+    expect(logged).toBeLessThanOrEqual(51);
+    expect(await world.value(leader.propose('5'))).toMatchObject({ result: 1 });
+  });
+
   test('is handled by an asynchronous machine between its commands', async () => {
     const order: string[] = [];
     const make = () => {

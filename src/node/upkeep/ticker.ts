@@ -1,5 +1,7 @@
 // Logs a `tick` entry when log time has reached the next deadline of the state machine. There is
-// one tick at a time, and at most one per heartbeat, whatever the state machine asks for.
+// one tick at a time, and a short rest after each, so that deadlines which lie close together share
+// an entry. A deadline that the last tick has left behind waits for a whole heartbeat, so neither a
+// backlog nor a faulty state machine can crowd out commands.
 import type { Clock } from '../../contracts/index.ts';
 import type { RaftState } from '../../raft/index.ts';
 import { logTimeAt } from '../../raft/index.ts';
@@ -17,13 +19,14 @@ export interface TickerParts {
 }
 
 const NO_BODY = new Uint8Array(0);
+const MAX_TICKS_PER_HEARTBEAT = 25;
 
 export class Ticker {
   readonly #parts: TickerParts;
   /** The deadline in log time, in whole ms like the times of entries; Infinity for none. */
   #dueMs = Number.POSITIVE_INFINITY;
-  /** When the next tick may be logged, by the monotonic clock. */
-  #restedMs = Number.NEGATIVE_INFINITY;
+  /** When the last tick was logged, by the monotonic clock and in log time. */
+  #last = { atMs: Number.NEGATIVE_INFINITY, timeMs: Number.NEGATIVE_INFINITY };
   readonly #ticks: OwnEntries;
 
   constructor(parts: TickerParts) {
@@ -45,9 +48,10 @@ export class Ticker {
   expire(nowMs: number): void {
     if (this.#dueMs === Number.POSITIVE_INFINITY) return;
     const { fence, state } = this.#parts;
-    if (Math.floor(logTimeAt(state, nowMs)) < this.#dueMs || nowMs < this.#restedMs) return;
+    const timeMs = Math.floor(logTimeAt(state, nowMs));
+    if (timeMs < this.#dueMs || nowMs < this.#restedMs) return;
     if (this.#ticks.isUnderWay || state.role !== 'leader') return;
-    this.#restedMs = nowMs + state.options.heartbeatMs;
+    this.#last = { atMs: nowMs, timeMs };
     // A tick ends leases, which grants their locks to the next waiters.
     if (fence.rule === undefined) this.#ticks.log(NO_BODY);
   }
@@ -59,5 +63,12 @@ export class Ticker {
     const nowMs = clock.now();
     const delayMs = Math.max(this.#dueMs - logTimeAt(state, nowMs), 0);
     return Math.max(nowMs + delayMs, this.#restedMs);
+  }
+
+  /** When the next tick may be logged, by the monotonic clock. */
+  get #restedMs(): number {
+    const { heartbeatMs } = this.#parts.state.options;
+    const isLeftBehind = this.#dueMs <= this.#last.timeMs;
+    return this.#last.atMs + (isLeftBehind ? heartbeatMs : heartbeatMs / MAX_TICKS_PER_HEARTBEAT);
   }
 }

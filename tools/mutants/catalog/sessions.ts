@@ -244,7 +244,7 @@ export const SESSIONS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/node/upkeep/ticker.ts',
-        find: '    this.#restedMs = nowMs + state.options.heartbeatMs;\n',
+        find: '    this.#last = { atMs: nowMs, timeMs };\n',
         replace: '',
       },
     ],
