@@ -3,6 +3,7 @@
 import type { OwnMachines } from '../../cluster/index.ts';
 import type { Clock, Logger } from '../../contracts/index.ts';
 import { MemoryNetwork } from '../../memory/index.ts';
+import { Barrier } from './barrier.ts';
 import { MemoryDisk } from './memory-disk.ts';
 import { MemoryEndpoint } from './memory-endpoint.ts';
 import { type MemberParts, TestProcess } from './test-process.ts';
@@ -45,6 +46,8 @@ export class ClusterWorld {
   readonly #isolated = new Set<string>();
   readonly #crashed = new Set<Promise<void>>();
   #starts = 0;
+  /** Exists while all members close. */
+  #closing: Barrier | undefined;
 
   constructor(options: WorldOptions) {
     const { clock, seed, size, workers } = options;
@@ -65,7 +68,8 @@ export class ClusterWorld {
     if (members.includes(id)) {
       const disk = this.disks.get(id) ?? new MemoryDisk();
       this.disks.set(id, disk);
-      process = await TestProcess.member({ ...parts, ...member, disk, network });
+      const closingTogether = () => this.#closing?.arrive(id);
+      process = await TestProcess.member({ ...parts, ...member, disk, network, closingTogether });
     } else process = TestProcess.worker({ ...parts, ...member, endpointOf: this.#endpointOf });
     this.running.set(id, process);
     // A test may also close the `Cluster` itself, and a member may stop after a fault.
@@ -120,7 +124,13 @@ export class ClusterWorld {
   async close(): Promise<void> {
     this.heal();
     await Promise.all(this.workerIds.map((id) => this.stop(id)));
-    await Promise.all(this.memberIds.map((id) => this.stop(id)));
+    // A member that left early would make the others wait for a leader or for a majority.
+    this.#closing ??= new Barrier(this.memberIds);
+    const closing = this.#closing;
+    // A member that does not run arrives here.
+    const stop = (id: string) => this.stop(id).finally(() => void closing.arrive(id));
+    await Promise.all(this.memberIds.map(stop));
+    this.#closing = undefined;
     await Promise.all(this.#crashed);
   }
 

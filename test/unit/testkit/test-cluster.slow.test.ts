@@ -101,3 +101,20 @@ test('mistakes are refused by name', async () => {
   await expect(start('a')).rejects.toThrow('a is running');
   await expect(crash('z')).rejects.toThrow('a, b, c, w1');
 });
+
+test.each(['all members', 'two of three'])('closing %s waits for no timeout', async (which) => {
+  const clock = new ManualClock();
+  const cluster = await createTestCluster({ clock, machines: { bank: Bank } });
+  await clock.run(Promise.all(cluster.members.map(({ machines }) => machines.bank.pay(pay))));
+  if (which !== 'all members') await cluster.stop('c');
+  const beforeMs = clock.now();
+  await cluster.close();
+  // The shortest wait in a member's closing is the 100 ms after a handover.
+  expect(clock.now() - beforeMs).toBeLessThan(100);
+});
+
+test('a leader that is stopped alone hands over first', async () => {
+  const { members, stop } = await testCluster();
+  await stop('a');
+  expect(members.slice(1).map((member) => member.node?.status().role)).toContain('leader');
+});
