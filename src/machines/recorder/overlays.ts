@@ -64,8 +64,8 @@ export class KeyedOverlay implements Keyed {
   /** The values of keys that keep their place in the base. */
   #replaced: Map<unknown, unknown> | undefined;
   /**
-   * More of those, from walks: each key is followed by its value. Hashing these keys would take much
-   * of the time of a walk, so that waits until somebody asks for a key.
+   * More of those, from walks: each key is followed by its value. Hashing these keys would take
+   * much of the time of a walk, so that waits until somebody asks for a key.
    */
   #walked: unknown[] | undefined;
   /** The keys of the base so far. Those before `first` are deleted, so a queue stays linear. */
