@@ -52,7 +52,10 @@ const BLOCK_BYTES = 512 * 1024;
 const NODE_BYTES = 150;
 
 export class CallRecords implements RecordWriter {
-  readonly #shards: Map<string, RecordNode>[] = [];
+  /** By `id`. A large map of texts is several times as slow, because each probe reads a text. */
+  readonly #shards: Map<number, RecordNode>[] = [];
+  /** The records whose `id` was taken by another key. */
+  readonly #colliding = new Map<string, RecordNode>();
   readonly #heap = new DueHeap<RecordNode>(expiresBefore);
   #hash = 0;
   #heapBytes = 0;
@@ -75,7 +78,12 @@ export class CallRecords implements RecordWriter {
   }
 
   find(key: string): CallRecord | undefined {
-    return this.size === 0 ? undefined : this.#shardOf(foldValue(0, key)).get(key);
+    return this.size === 0 ? undefined : this.#find(foldValue(0, key), key);
+  }
+
+  #find(id: number, key: string): RecordNode | undefined {
+    const node = this.#shardOf(id).get(id);
+    return node?.key === key ? node : this.#colliding.get(key);
   }
 
   /** Replaces an expired record with that key. */
@@ -125,21 +133,22 @@ export class CallRecords implements RecordWriter {
     value: unknown,
   ): void {
     const node = { id: foldValue(0, key), key, checksum, dueMs, kind, value, at: 0 };
-    const shard = this.#shardOf(node.id);
-    const expired = shard.get(key);
+    const expired = this.#find(node.id, key);
     if (expired !== undefined) this.#delete(expired);
-    shard.set(key, node);
+    const shard = this.#shardOf(node.id);
+    if (shard.has(node.id)) this.#colliding.set(key, node);
+    else shard.set(node.id, node);
     this.#heap.add(node);
     this.#count(node, 1);
   }
 
   #delete(node: RecordNode): void {
-    this.#shardOf(node.id).delete(node.key);
+    if (!this.#colliding.delete(node.key)) this.#shardOf(node.id).delete(node.id);
     this.#heap.delete(node);
     this.#count(node, -1);
   }
 
-  #shardOf(hash: number): Map<string, RecordNode> {
+  #shardOf(hash: number): Map<number, RecordNode> {
     const at = hash & (SHARDS - 1);
     this.#shards[at] ??= new Map();
     return this.#shards[at];
