@@ -1,11 +1,8 @@
 // Compares stored JSON with a file's by value, so that the order of fields, white space and the
 // spelling of numbers are no difference.
 import { isUtf8 } from 'node:buffer';
+import { findRoundedNumber } from '../lib/json-numbers.ts';
 import { canonicalJson } from '../versions/index.ts';
-import { isExactNumber } from './tree.ts';
-
-/** Escapes are removed first, so that a long string needs no backtracking. */
-const STRING_OR_NUMBER = /"[^"]*"|(-?\d[\d.eE+-]*)/g;
 
 /** `wanted` must be JSON whose numbers are exact. */
 export function isSameJson(stored: Uint8Array, wanted: Uint8Array): boolean {
@@ -18,8 +15,5 @@ export function isSameJson(stored: Uint8Array, wanted: Uint8Array): boolean {
     return false;
   }
   // Parsing has rounded a long number, so it only looks equal.
-  for (const [, number] of text.replace(/\\./g, '').matchAll(STRING_OR_NUMBER)) {
-    if (number !== undefined && !isExactNumber(number)) return false;
-  }
-  return true;
+  return findRoundedNumber(text) === undefined;
 }

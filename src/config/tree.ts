@@ -1,6 +1,7 @@
 // The contents of a file in any format, with the line of each name, and the rules that all formats
 // share.
 import { clip } from '../lib/clip.ts';
+import { isExactNumber } from '../lib/decimal.ts';
 
 export type Tree = TreeLeaf | TreeList | TreeMap;
 
@@ -82,18 +83,4 @@ export function exactNumber(text: string, line: number): number {
   if (isExactNumber(text)) return Number(text);
   const advice = 'put it in quotes to store it as text';
   throw new LineError(line, `the number cannot be stored exactly; ${advice}`);
-}
-
-export function isExactNumber(text: string): boolean {
-  const value = Number(text);
-  return Number.isFinite(value) && digitsOf(String(value)) === digitsOf(text);
-}
-
-/** The significant digits. Rounding cannot change the exponent without changing these too. */
-function digitsOf(decimal: string): string {
-  const [mantissa = ''] = decimal.split(/e/i, 1);
-  const digits = mantissa.replace(/\D/g, '').replace(/^0+/, '');
-  let end = digits.length;
-  while (digits[end - 1] === '0') end--;
-  return digits.slice(0, end);
 }

@@ -1,4 +1,5 @@
 // Keeps the text of the numbers in JSON through a merge.
+import { decimalOf } from '../lib/decimal.ts';
 import { replaceRespelt } from '../lib/json-numbers.ts';
 
 /** A number that JavaScript would write in another way. */
@@ -10,8 +11,6 @@ export class NumberText {
   }
 }
 
-const NUMBER = /^(-?)(\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/i;
-
 /** Puts a `NumberText` wherever one is needed into `parsed`, which is `JSON.parse(text)`. */
 export function withNumberTexts(parsed: unknown, text: string): unknown {
   return replaceRespelt(parsed, text, (digits) => new NumberText(digits));
@@ -22,7 +21,7 @@ export function isSameNumber(a: unknown, b: unknown): boolean {
   const [x, y] = [a, b].map((each) => {
     return each instanceof NumberText ? each.text : typeof each === 'number' ? String(each) : '';
   }) as [string, string];
-  return x !== '' && y !== '' && (x === y || normalized(x) === normalized(y));
+  return x !== '' && y !== '' && (x === y || decimalOf(x) === decimalOf(y));
 }
 
 /** All `NumberText`s in a value. @internal */
@@ -41,14 +40,4 @@ export function exactJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(exactJson).join()}]`;
   const fields = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
   return `{${fields.map(([name, part]) => `${JSON.stringify(name)}:${exactJson(part)}`).join()}}`;
-}
-
-/** The sign, the digits without zeros at either end, and the exponent. */
-function normalized(text: string): string {
-  const [, sign, whole = '', fraction = '', exponent = '0'] = NUMBER.exec(text) ?? [];
-  const digits = (whole + fraction).replace(/^0+/, '');
-  let end = digits.length;
-  while (digits[end - 1] === '0') end--;
-  const scale = Number(exponent) - fraction.length + digits.length - end;
-  return end === 0 ? '0' : `${sign}${digits.slice(0, end)}e${scale}`;
 }

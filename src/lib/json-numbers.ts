@@ -1,6 +1,7 @@
 // Finds the numbers in JSON that JavaScript would write with other digits. It would round a 64-bit
 // ID that another language has written, and would turn 1.10 into 1.1.
 import { clip } from './clip.ts';
+import { isExactNumber } from './decimal.ts';
 
 /** Most JSON has no such number, which this search finds out faster than a scan. */
 const MAY_DIFFER = /(?:^|[:,[])\s*(?:-0|-?\d{16}|-?\d{1,15}[.eE])/;
@@ -8,9 +9,6 @@ const QUOTE_OR_NUMBER = /"|-?\d[\d.eE+-]*/g;
 const LONG_INTEGER = /^-?\d{16,}$/;
 /** Every number with at most 15 digits and a short exponent keeps its value. */
 const MAY_BE_INEXACT = /\d{16}|\d[eE][+-]?\d{3}/;
-/** The shortest inexact number is `1e309`. */
-const SHORT_NUMBER = 4;
-const NUMBER = /-?\d[\d.eE+-]*/y;
 const MAX_SHOWN = 200;
 
 /** Like `JSON.parse`, but an integer that would lose digits becomes a bigint. */
@@ -24,8 +22,7 @@ export function parseWithBigInts(text: string): unknown {
 
 /** True if `parseWithBigInts` reads some number in this JSON with other digits. */
 export function losesDigits(text: string): boolean {
-  for (const [token] of respeltIn(text)) if (!LONG_INTEGER.test(token)) return true;
-  return false;
+  return findRoundedNumber(text, (digits) => LONG_INTEGER.test(digits)) !== undefined;
 }
 
 /** Replaces each such number in `parsed`, which is `JSON.parse(text)`. */
@@ -52,28 +49,25 @@ export function replaceRespelt(
   return done === 0 ? parsed : replace(parsed, JSON.parse(quoted + text.slice(done)));
 }
 
-/** Returns the first number in valid JSON that `JSON.parse` would change, beyond a fraction. */
-export function findInexactNumber(json: string): string | undefined {
-  if (!MAY_BE_INEXACT.test(json)) return undefined;
-  for (let at = 0, isInText = false; at < json.length; at++) {
-    if (json[at] === '"') isInText = !isInText;
-    else if (json[at] === '\\') at++;
-    else if (!isInText) {
-      NUMBER.lastIndex = at;
-      const [number] = NUMBER.exec(json) ?? [];
-      if (number === undefined) continue;
-      if (number.length > SHORT_NUMBER && !isExact(number)) return clip(number, MAX_SHOWN);
-      at += number.length - 1;
-    }
-  }
+/** Returns the first number in valid JSON that JavaScript would round, as `isKept` judges that. */
+export function findRoundedNumber(
+  json: string,
+  isKept: (digits: string) => boolean = isExactNumber,
+): string | undefined {
+  for (const [token] of respeltIn(json)) if (!isKept(token)) return token;
   return undefined;
 }
 
-function isExact(text: string): boolean {
-  const value = Number(text);
-  if (!Number.isFinite(value)) return false;
-  if (value === 0) return !/^[^eE]*[1-9]/.test(text);
-  return /[.eE]/.test(text) || String(value) === text || BigInt(text) === BigInt(value);
+/** Returns the first number in valid JSON that `JSON.parse` would change, beyond a fraction. */
+export function findInexactNumber(json: string): string | undefined {
+  if (!MAY_BE_INEXACT.test(json)) return undefined;
+  const found = findRoundedNumber(json, (digits) => {
+    const value = Number(digits);
+    if (!Number.isFinite(value)) return false;
+    if (value === 0) return isExactNumber(digits);
+    return /[.eE]/.test(digits) || BigInt(digits) === BigInt(value);
+  });
+  return found && clip(found, MAX_SHOWN);
 }
 
 function* respeltIn(text: string): Generator<RegExpExecArray> {

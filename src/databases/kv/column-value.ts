@@ -1,8 +1,9 @@
 // Converts the value of a column to JSON and back. A value that JSON cannot hold exactly becomes a
 // string.
 import type { ColumnValue } from '../../contracts/index.ts';
+import { isExactNumber } from '../../lib/decimal.ts';
 import { decodeBase64 } from '../../lib/encodings.ts';
-import { findRoundedNumber, isExactNumber } from './exact-number.ts';
+import { findRoundedNumber } from '../../lib/json-numbers.ts';
 
 type JsonForm = 'number' | 'boolean' | 'json' | 'bytes' | 'text';
 
@@ -43,7 +44,7 @@ export function jsonOf(type: string, text: ColumnValue): unknown {
   if (text === null) return form === 'json' ? undefined : null;
   switch (form) {
     case 'number':
-      return isExactNumber(text) ? Number(text) : text;
+      return isJsonNumber(text) ? Number(text) : text;
     case 'boolean':
       return booleanOf(text);
     case 'json': {
@@ -69,6 +70,11 @@ export function textOf(type: string, value: unknown): ColumnValue {
   const bytes = typeof value === 'string' ? decodeBase64(text) : undefined;
   if (bytes === undefined) throw new Error('it is not base64');
   return `\\x${Buffer.from(bytes).toString('hex')}`;
+}
+
+/** JSON has no spaces, leading plus or point in a number, and `JSON.stringify` writes -0 as 0. */
+function isJsonNumber(text: string): boolean {
+  return /^-?\d\S*$/.test(text) && isExactNumber(text) && !Object.is(Number(text), -0);
 }
 
 function booleanOf(text: string): boolean {

@@ -12,10 +12,10 @@ import {
 } from '../../lib/check-arguments.ts';
 import { textStart } from '../../lib/clip.ts';
 import { encodeUtf8 } from '../../lib/encodings.ts';
+import { findRoundedNumber } from '../../lib/json-numbers.ts';
 import { canonicalJson, type JsonValue } from '../../versions/index.ts';
 import { hashText } from '../shared/sql-text.ts';
 import { jsonOf, textOf } from './column-value.ts';
-import { findRoundedNumber } from './exact-number.ts';
 import { joinKey, keyFormOf, keyPartOf, splitKey } from './key-text.ts';
 
 /** Options for `tableMap`. */

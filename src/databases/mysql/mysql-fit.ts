@@ -5,7 +5,8 @@
 
 import type { ColumnValue } from '../../contracts/index.ts';
 import { textStart } from '../../lib/clip.ts';
-import { decimalOf } from '../shared/decimal.ts';
+import { decimalOf, isExactNumber } from '../../lib/decimal.ts';
+import { findRoundedNumber } from '../../lib/json-numbers.ts';
 import { momentIn, numberIn } from '../shared/key-spellings.ts';
 import type { WriteFault } from '../sink/dialect.ts';
 import { bitsAsBytes, bytesAsBits, plainNumbers, toSourceNumber } from '../sink/plain-numbers.ts';
@@ -169,12 +170,9 @@ function keepsJson(text: string): boolean {
   } catch {
     return false;
   }
-  const outsideStrings = text.replace(/\\./g, '').replace(/"[^"]*"/g, '');
-  return (outsideStrings.match(/-?\d[\d.e+-]*/gi) ?? []).every((number) => {
-    const whole = /^-?\d+$/.test(number) ? BigInt(number) : undefined;
-    if (whole !== undefined && whole >= -(2n ** 63n) && whole < 2n ** 64n) return true;
-    return decimalOf(String(Number(number))) === decimalOf(number);
-  });
+  const isInteger = (digits: string) =>
+    /^-?\d+$/.test(digits) && BigInt(digits) >= -(2n ** 63n) && BigInt(digits) < 2n ** 64n;
+  return findRoundedNumber(text, (it) => isInteger(it) || isExactNumber(it)) === undefined;
 }
 
 /** The opposite of `fitterFor`, for keys: spells a value so that the source recognises it. */

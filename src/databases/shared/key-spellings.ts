@@ -4,7 +4,7 @@
 // `true` for 1, `10:00:00+00` for `10:00:00.000`, or a UUID in lower case. A source that compared
 // these as text would miss all its rows, and the sweep would empty the target.
 import type { Change, ColumnValue, Row, TableShape } from '../../contracts/index.ts';
-import { plainDecimal } from './decimal.ts';
+import { plainDecimal } from '../../lib/decimal.ts';
 
 /** The values of a key, in the order of its columns. */
 export type KeyTuple = readonly ColumnValue[];

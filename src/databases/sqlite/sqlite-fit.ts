@@ -1,7 +1,7 @@
 // Turns the text of a value into the value that a column of SQLite keeps. SQLite itself would turn
 // '007' into 7 and a long number into a shorter one without a word. Such rows are refused.
 import type { ColumnValue } from '../../contracts/index.ts';
-import { decimalOf } from '../shared/decimal.ts';
+import { decimalOf } from '../../lib/decimal.ts';
 import { quoteName } from '../shared/sql-text.ts';
 import { baseTypeOf, type TargetColumn } from '../sink/schema.ts';
 import type { SqliteField } from './sqlite-keys.ts';

@@ -1,6 +1,6 @@
 // Compares numbers that are written in different ways, without rounding them.
 
-const DECIMAL = /^\s*([+-]?)(\d*)\.?(\d*)(?:e([+-]?\d+))?\s*$/i;
+const DECIMAL = /^\s*([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?\s*$/i;
 
 /**
  * The significant digits and the power of ten: equal for 1.50 and 15e-1. Undefined for a string
@@ -10,10 +10,18 @@ export function decimalOf(text: string): string | undefined {
   const [, sign, whole = '', fraction = '', exponent = '0'] = DECIMAL.exec(text) ?? [];
   if (whole + fraction === '') return undefined;
   const digits = (whole + fraction).replace(/^0+/, '');
-  const significant = digits.replace(/0+$/, '');
-  if (significant === '') return '0';
-  const power = Number(exponent) - fraction.length + digits.length - significant.length;
-  return `${sign === '-' ? '-' : ''}${significant}e${power}`;
+  // A pattern for the trailing zeros would take quadratic time.
+  let end = digits.length;
+  while (digits[end - 1] === '0') end--;
+  if (end === 0) return '0';
+  const power = Number(exponent) - fraction.length + digits.length - end;
+  return `${sign === '-' ? '-' : ''}${digits.slice(0, end)}e${power}`;
+}
+
+/** True if the text is a number, and JavaScript writes the same value after it has read it. */
+export function isExactNumber(text: string): boolean {
+  const decimal = decimalOf(text);
+  return decimal !== undefined && decimal === decimalOf(String(Number(text)));
 }
 
 /** No database has a number with more digits in a key. */
