@@ -115,7 +115,7 @@ for (const kind of ['mariadb', 'mysql'] as const) {
       await expect(starting).rejects.toThrow(/run set \w+ binlog_format = 'ROW'/);
     });
 
-    test('causes a copy if it was purged, and a stop if that hides a drop, or it was reset', async () => {
+    test('causes a copy if it was purged, but a stop after a drop or a reset', async () => {
       const target = await db.start(['items']);
       await target.sync.close();
       await db.run('insert into items values (2); flush binary logs');

@@ -106,7 +106,7 @@ describe('a slow disk', () => {
   });
 });
 
-test('while all disks hang, the leader accepts no more commands than its disk has room for', async () => {
+test('while all disks hang, the leader accepts no more than its disk has room for', async () => {
   const disks = await start();
   for (const disk of Object.values(disks)) Object.assign(disk, { writeMs: 60_000 });
   disks.a.freeBytes = 64 * 1024 ** 2 + 1000;

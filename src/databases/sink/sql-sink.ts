@@ -336,9 +336,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       takeOver,
     });
     yield* wait(streams.setFence(stream, claim.fencingToken));
-    for (const moved of this.#learn(stream, cursor !== undefined, registry)) {
-      yield* wait(streams.setProgress(entryName(moved.stream), writeEntry(moved)));
-    }
+    const moved = this.#learn(stream, cursor !== undefined, registry);
     if (!this.#options.isTwoWay) {
       const owners = this.#ownership(stream, cursor !== undefined);
       refuseCutOver(schema, owners);
@@ -351,14 +349,11 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     const feeds = renewFeeds(this.#feedsOf(schema, stream), before?.feeds ?? [], marks);
     const unfinished = feeds.filter(({ isFinished, table }) => !isFinished && marks.has(table));
     this.#unfinished = createTables ? unfinished.map(({ table }) => table) : [];
-    const entry = writeEntry({
-      stream,
-      writeAs: writeAs ?? this.#stream?.mode ?? mode,
-      feeds,
-      claims,
-    });
+    const own = { stream, writeAs: writeAs ?? this.#stream?.mode ?? mode, feeds, claims };
     yield* wait(streams.addCursor(entryName(stream)));
-    yield* wait(streams.setProgress(entryName(stream), entry));
+    for (const entry of [own, ...moved]) {
+      yield* wait(streams.setProgress(entryName(entry.stream), writeEntry(entry)));
+    }
     const writer = new StreamWriter(this.#dialect, schema, {
       claim,
       mode,

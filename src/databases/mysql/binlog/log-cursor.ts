@@ -68,8 +68,8 @@ export async function findLoss(
   if (size !== undefined) return Number(size) < offset ? RESET : undefined;
   const first = { file: String(files[0]?.[0]), offset: 0 };
   if (positionOf(first) < positionOf(known.binlog)) return RESET;
-  // Only the log could tell `optimize` from a drop. Besides, unrelated servers of MariaDB often have
-  // the same id, but not the same numbers for their tables.
+  // Only the log could tell `optimize` from a drop. Besides, unrelated servers of MariaDB often
+  // have the same id, but not the same numbers for their tables.
   const names = Object.keys(now.layouts).filter((name) => known.layouts[name]);
   const rebuilt = names.filter((name) => isRebuilt(name, known, now));
   const purged = `the binary log ${file} has been purged`;

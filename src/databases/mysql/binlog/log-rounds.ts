@@ -139,7 +139,7 @@ export class LogRounds {
     this.#gapsIn(tail.transactions.upTo(end));
   }
 
-  /** Returns the gaps that have caused no copy yet. Throws if one outdates a table's description. */
+  /** Returns the gaps that have caused no copy yet. Throws if one outdates a description. */
   #gapsIn(transactions: readonly LoggedTransaction[]): readonly LogGap[] {
     const { checked, database } = this.#parts;
     const gaps = transactions.flatMap(({ end, gaps: own }) => (end > checked ? own : []));
