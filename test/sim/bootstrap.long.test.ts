@@ -1,6 +1,7 @@
 // Members that are started from a list: growth, lost stores and duplicate ids, in simulation.
 import { expect, test } from 'vitest';
-import { drawListedPlan, simulateListed } from '../../tools/sim/bootstrap/index.ts';
+import { drawListedPlan } from '../../tools/sim/swarm/stories/bootstrap/plan.ts';
+import { simulateListed } from '../../tools/sim/swarm/stories/bootstrap/run.ts';
 import { howMany } from '../support/how-many.ts';
 
 const SEEDS = howMany(3, 12);
@@ -10,7 +11,10 @@ test(`${SEEDS} seeds of listed members remain one cluster, and lose no write`, a
   let checked = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {
     const report = await simulateListed(drawListedPlan(seed));
-    expect(report.broken, `npm run sim -- bootstrap --seed ${seed}`).toBeUndefined();
+    expect(
+      report.broken,
+      `npm run sim -- swarm --profile bootstrap --seed ${seed}`,
+    ).toBeUndefined();
     checked += report.counts.checked;
     for (const what of Object.keys(report.counts)) seen.add(what);
   }

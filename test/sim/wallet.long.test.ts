@@ -1,8 +1,8 @@
-// The search of defined machines (`tools/sim/wallet`): its judge, and seeds that are known
+// The search of defined machines (the profile `wallet`): its judge, and seeds that are known
 // to find a planted bug.
 import { expect, test } from 'vitest';
-import { drawPlan } from '../../tools/sim/wallet/plan.ts';
-import { simulateWallet } from '../../tools/sim/wallet/simulate-wallet.ts';
+import { drawPlan } from '../../tools/sim/swarm/stories/wallet/plan.ts';
+import { simulateWallet } from '../../tools/sim/swarm/stories/wallet/simulate-wallet.ts';
 
 test('the judge notices half of a step', async () => {
   const { broken } = await simulateWallet(drawPlan(1, 'careless'));

@@ -90,28 +90,20 @@ const LIMIT_SECONDS: Readonly<Record<Layer, number>> = {
   databases: 480,
 };
 
-/** How many runs of several sites have to catch a bug. */
-const SITES_SEEDS = 500;
+/** How many runs of a simulator have to catch a bug. */
+const SEEDS: Partial<Record<Layer, number>> = { sites: 500, listed: 150, wallet: 60, swarm: 60 };
 
-/** How many runs of members that are started from a list have to catch a bug. */
-const LISTED_SEEDS = 150;
-
-/** How many runs of a transactional machine have to catch a bug. */
-const WALLET_SEEDS = 60;
-
-/** How many runs of a profile of the swarm have to catch a bug. */
-const SWARM_SEEDS = 60;
+/** These layers are profiles of the swarm. */
+export const PROFILE_OF: Partial<Record<Layer, string>> = { listed: 'bootstrap', wallet: 'wallet' };
 
 const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file/', 'src/level/'];
-const OF_MACHINES =
-  /^src\/(machines\/defined\/|cluster\/(machines\/|member\/member-|rules\/(co|rep)))/;
+const OF_MACHINES = /^src\/(machines\/|cluster\/(member\/member-|rules\/(co|rep|machine-)))/;
 const OF_TRANSACTIONAL =
-  /^src\/(node\/\w+\/(evaluation|session-forecast)|machines\/defined\/transactions\/)/;
-const OF_CHANGE_SETS = /^src\/cluster\/machines\/(calls\/call-evaluator|core\/change-entries)/;
-const OF_CONSTRAINTS = /^src\/machines\/defined\/(constraints\/|recorder\/written-rows)/;
+  /^src\/(node\/\w+\/(evaluation|session-forecast)|machines\/(machine|recorder|state)\/)/;
+const OF_CHANGE_SETS = /^src\/machines\/hosting\/(calls\/call-evaluator|core\/change-entries)/;
+const OF_CONSTRAINTS = /^src\/machines\/definition\/constraints/;
 const OF_HAND_WRITTEN = /^src\/(http\/(gateway|checked-)|host\/send-order)/;
-const OF_LIVE_QUERIES =
-  /^src\/(machines\/live-queries\/|http\/calls\/query-|cluster\/keys\/value-schema)/;
+const OF_LIVE_QUERIES = /^src\/(http\/calls\/query-|cluster\/keys\/value-schema)/;
 const OF_APPLICATIONS = /^src\/cluster\/backed-cluster/;
 const OF_SHARING = /^src\/cluster\/(shared-directory\/|rules\/succession)/;
 const OF_REGIONS = /^src\/cluster\/\w+\/(leader-preference|reconnect-watch|certificate-watch)/;
@@ -228,10 +220,7 @@ export async function runLayer(
 ): Promise<Verdict> {
   if (layer === 'sim') return runWorker(layer, root, 'hunt-worker.ts', [options.huntSeconds]);
   if (layer === 'explorer') return runWorker(layer, root, 'explorer-worker.ts', [EXPLORER_SECONDS]);
-  if (layer === 'sites') return runSites(root, 1, SITES_SEEDS);
-  if (layer === 'listed') return runListed(root, 1, LISTED_SEEDS);
-  if (layer === 'wallet') return runWallet(root, 1, WALLET_SEEDS);
-  if (layer === 'swarm') return runSwarm(root, mutant, 0, SWARM_SEEDS);
+  if (!isTested(layer)) return runSeeds(layer, root, mutant, Number(layer !== 'swarm'));
   const { testSeconds, without = [] } = options;
   const files = likelyTests(root, TESTS[layer], mutant).filter((file) => !without.includes(file));
   const longFiles = files.filter((file) => LONG_FILE.test(file));
@@ -252,10 +241,7 @@ export async function runAgain(
   const only = test === undefined ? [] : [test];
   if (file !== undefined) return runTests(layer, root, [file], options.testSeconds, only);
   if (seed === undefined) return runLayer(layer, root, mutant, options);
-  if (layer === 'sites') return runSites(root, seed, 1);
-  if (layer === 'listed') return runListed(root, seed, 1);
-  if (layer === 'wallet') return runWallet(root, seed, 1);
-  if (layer === 'swarm') return runSwarm(root, mutant, seed, 1);
+  if (layer in SEEDS) return runSeeds(layer, root, mutant, seed, 1);
   return runWorker(layer, root, 'hunt-worker.ts', [0, seed]);
 }
 
@@ -272,42 +258,21 @@ async function runWorker(
   return said?.seed === undefined ? verdict : { ...verdict, seed: said.seed };
 }
 
-function runSites(root: string, from: number, count: number): Promise<Verdict> {
-  return runSeeds('sites', root, ['tools/sim/sites/main.ts', '--failures', '1'], from, count);
-}
-
-function runListed(root: string, from: number, count: number): Promise<Verdict> {
-  return runSeeds('listed', root, ['tools/sim/bootstrap/main.ts', '--failures', '1'], from, count);
-}
-
-function runWallet(root: string, from: number, count: number): Promise<Verdict> {
-  return runSeeds('wallet', root, ['tools/sim/wallet/main.ts', '--failures', '1'], from, count);
-}
-
-function runSwarm(
-  root: string,
-  { profile }: Mutant,
-  from: number,
-  count: number,
-): Promise<Verdict> {
-  const command = ['tools/sim/swarm/main.ts', '--failures', '1'];
-  return runSeeds(
-    'swarm',
-    root,
-    profile ? [...command, '--profile', profile] : command,
-    from,
-    count,
-  );
+function isTested(layer: Layer): layer is keyof typeof TESTS {
+  return layer in TESTS;
 }
 
 async function runSeeds(
   layer: Layer,
   root: string,
-  command: readonly string[],
+  mutant: Mutant,
   from: number,
-  count: number,
+  count: number | undefined = SEEDS[layer],
 ): Promise<Verdict> {
-  const args = ['--import', 'tsx', ...command, '--seeds', String(count), '--from', String(from)];
+  const profile = PROFILE_OF[layer] ?? mutant.profile;
+  const program = `tools/sim/${layer === 'sites' ? 'sites' : 'swarm'}/main.ts`;
+  const seeds = ['--failures', '1', '--seeds', String(count), '--from', String(from)];
+  const args = ['--import', 'tsx', program, ...seeds, ...(profile ? ['--profile', profile] : [])];
   const outcome = await runNode(args, root, LIMIT_SECONDS[layer] * 1000);
   const [failure, seed] = /^seed (\d+):.*/m.exec(outcome.output) ?? [];
   if (failure === undefined) return verdictOf(layer, outcome, '', lastLine(outcome));

@@ -20,7 +20,6 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
     nightly: [[300], [300, '--leases']],
   },
   disk: { purpose: 'whole nodes on disks that fail', smoke: 10, nightly: [[30]] },
-  bootstrap: { purpose: 'growth, lost stores and recreated clusters', smoke: 0, nightly: [[30]] },
   'shallow-snapshots': { purpose: 'a machine on its own database', smoke: 2, nightly: [[20]] },
   sites: {
     purpose: 'replication between sites',
@@ -36,8 +35,6 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
     ],
   },
   fleet: { purpose: 'the default merge on devices that go offline', smoke: 12, nightly: [[36]] },
-  outbox: { purpose: 'an outbox, indexes, scans and patches', smoke: 3, nightly: [[30]] },
-  wallet: { purpose: 'a defined machine that is edited', smoke: 1, nightly: [[40]] },
   swarm: {
     purpose: 'random subsets of all features and faults',
     smoke: 0,
@@ -53,6 +50,10 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
       [20, '--profile', 'elections'],
       [20, '--profile', 'replacements'],
       [26, '--profile', 'gray'],
+      [20, '--profile', 'billing'],
+      [30, '--profile', 'bootstrap'],
+      [30, '--profile', 'outbox'],
+      [40, '--profile', 'wallet'],
     ],
   },
   tables: {

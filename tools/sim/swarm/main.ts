@@ -8,15 +8,24 @@ import { describePlan, parsePlan } from './plans/plan-text.ts';
 import { BY_NAME_ONLY, drawPlan, PROFILES, type Profile, profileOf } from './plans/profiles.ts';
 import { shrink } from './plans/shrink.ts';
 import { simulateSwarm } from './simulate-swarm.ts';
+import { STORIES } from './stories/stories.ts';
+
+interface SeedReport {
+  readonly violations: readonly Violation[];
+  readonly excuses: Iterable<string>;
+  /** It begins with the plan. */
+  readonly trace: readonly string[];
+}
 
 const BUDGET_SECONDS = 180;
+const NAMES = [...PROFILES, ...STORIES.keys()];
 
 const usage = `npm run sim -- swarm OPTIONS
   --seeds N [--from F]   searches N seeds (100), from F on (the time of day)
   --failures N           with --seeds: stops after N seeds have failed
   --only S,S,…           searches these seeds
-  --profile NAME         one of ${PROFILES.join(', ')}
-                         (all but ${BY_NAME_ONLY.join(', ')}, in turn)
+  --profile NAME         one of ${NAMES.join(', ')}
+                         (all but ${[...BY_NAME_ONLY, ...STORIES.keys()].join(', ')}, in turn)
   --seed S               replays one seed with its trace
   --plan JSON            replays a plan with its trace
   --shrink TEXT          with --seed or --plan: prints a small plan for the violation with this text
@@ -48,9 +57,9 @@ async function main(): Promise<number> {
   const mode = (['plan', 'seed', 'only'] as const).find((name) => name in values) ?? 'seeds';
   const stray = Object.keys(values).find((name) => !MODES[mode].includes(name));
   if (stray !== undefined) throw new UsageError(`--${stray} does not go with --${mode}`);
-  const profile = PROFILES.find((name) => name === values.profile);
-  if (profile !== values.profile) {
-    throw new UsageError(`--profile takes one of ${PROFILES.join(', ')}`);
+  const { profile } = values;
+  if (profile !== undefined && !NAMES.includes(profile)) {
+    throw new UsageError(`--profile takes one of ${NAMES.join(', ')}`);
   }
   if (values.only !== undefined) return search(wholeNumbers('only', values.only), profile);
   if (mode === 'seeds') {
@@ -62,20 +71,41 @@ async function main(): Promise<number> {
     return search(seedsFrom(from, length), profile, failures);
   }
   const seed = wholeNumber('seed', values.seed);
-  const plan =
-    seed === undefined ? parsePlan(values.plan ?? '') : drawPlan(seed, profile ?? profileOf(seed));
   const budget = wholeNumber('budget', values.budget);
-  if (values.shrink !== undefined) return minimize(plan, values.shrink, budget ?? BUDGET_SECONDS);
+  const readPlan = () => parsePlan(values.plan ?? '');
+  if (values.shrink !== undefined) {
+    if (STORIES.has(profile ?? '')) throw new UsageError(`${profile} has no events to shrink`);
+    const plan = seed === undefined ? readPlan() : planOf(seed, profile);
+    return minimize(plan, values.shrink, budget ?? BUDGET_SECONDS);
+  }
   if (budget !== undefined) throw new UsageError('--budget needs --shrink');
-  const { trace, violations } = await simulateSwarm(plan);
-  const verdict = violations.map(describe).join('\n') || 'passed';
-  console.log([describePlan(plan), ...trace, verdict].join('\n'));
+  const { trace, violations } = await (seed === undefined
+    ? play(readPlan())
+    : playSeed(seed, profile));
+  console.log([...trace, violations.map(describe).join('\n') || 'passed'].join('\n'));
   return violations.length === 0 ? 0 : 1;
+}
+
+function planOf(seed: number, profile: string = profileOf(seed)): Plan {
+  return drawPlan(seed, profile as Profile);
+}
+
+async function play(plan: Plan): Promise<SeedReport> {
+  const { history, trace, violations } = await simulateSwarm(plan);
+  return { violations, excuses: history.excuses, trace: [describePlan(plan), ...trace] };
+}
+
+async function playSeed(seed: number, profile: string = profileOf(seed)): Promise<SeedReport> {
+  const story = STORIES.get(profile);
+  if (story === undefined) return play(planOf(seed, profile));
+  const { broken, plan, trace = [] } = await story(seed);
+  const violations = broken === undefined ? [] : [{ name: profile, text: broken }];
+  return { violations, excuses: [], trace: [JSON.stringify(plan), ...trace] };
 }
 
 async function search(
   seeds: Iterable<number>,
-  chosen: Profile | undefined,
+  chosen: string | undefined,
   maxFailures: number = Number.POSITIVE_INFINITY,
 ): Promise<number> {
   const startedMs = performance.now();
@@ -85,8 +115,8 @@ async function search(
   for (const seed of seeds) {
     runs++;
     const profile = chosen ?? profileOf(seed);
-    const { history, violations } = await simulateSwarm(drawPlan(seed, profile));
-    for (const excuse of history.excuses) excused.set(excuse, (excused.get(excuse) ?? 0) + 1);
+    const { excuses, violations } = await playSeed(seed, profile);
+    for (const excuse of excuses) excused.set(excuse, (excused.get(excuse) ?? 0) + 1);
     if (violations.length === 0) continue;
     failures++;
     for (const violation of violations) {

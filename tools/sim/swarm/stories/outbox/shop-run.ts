@@ -1,10 +1,10 @@
 // The cluster of the shop: a release forwards and back, and the moments of the faults meanwhile.
 import type { OwnMachines } from 'coxswain/cluster';
-import type { Stop } from '../swarm/history.ts';
-import { isUp, type StoryFault, StoryRun } from '../swarm/story-run.ts';
-import type { LogLine } from '../swarm/world/environment.ts';
-import type { Host } from '../swarm/world/host.ts';
-import type { HostProcess } from '../swarm/world/host-process.ts';
+import type { Stop } from '../../history.ts';
+import type { LogLine } from '../../world/environment.ts';
+import type { Host } from '../../world/host.ts';
+import type { HostProcess } from '../../world/host-process.ts';
+import { isUp, type StoryFault, StoryRun } from '../story-run.ts';
 import type { ShopPlan } from './plan.ts';
 import { shopOf, type ThrownEnds } from './shop.ts';
 

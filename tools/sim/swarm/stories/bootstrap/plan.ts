@@ -1,6 +1,6 @@
 // What a seed decides about a run of members that are started from a list.
-import { Random } from '../../../src/testkit/simulator/index.ts';
-import { type StorageName, storageOf } from '../disk/nodes/index.ts';
+import { Random } from '../../../../../src/testkit/simulator/index.ts';
+import { type StorageName, storageOf } from '../../../disk/nodes/index.ts';
 
 export const HEARTBEAT_MS = 50;
 export const ELECTION_MS = 200;

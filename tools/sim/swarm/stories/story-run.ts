@@ -1,24 +1,24 @@
 // One run of a story, such as the wallet or the shop, in the world of the swarm. A story brings its
 // own machines and judge. It has no planned events, but chooses each fault while it runs.
-import { whenAborted } from '../../../src/host/index.ts';
-import { loadChecksum } from '../../../src/lib/checksum.ts';
-import { Random } from '../../../src/testkit/simulator/plan/random.ts';
-import type { StoryReport } from '../story-command.ts';
-import type { Build } from './application/shop.ts';
-import { closeEnds } from './checks/availability.ts';
-import { DAMAGE_HANDLERS } from './events/damage.ts';
-import { FAULT_HANDLERS } from './events/faults.ts';
-import { REQUEST_HANDLERS } from './events/requests.ts';
-import type { Handlers, Strike } from './events/strike.ts';
-import { failureOf, type Stop } from './history.ts';
-import { type Kind, type PlannedEvent, VARIANTS } from './plans/plan.ts';
-import { describeEvent } from './plans/plan-text.ts';
-import type { LogLine, WorldSetup } from './world/environment.ts';
-import type { Application, Host } from './world/host.ts';
-import type { HostProcess, OwnParts } from './world/host-process.ts';
-import { withoutLeftovers } from './world/leftovers.ts';
-import { withSeededEntropy } from './world/seeded-entropy.ts';
-import { World } from './world/world.ts';
+import { whenAborted } from '../../../../src/host/index.ts';
+import { loadChecksum } from '../../../../src/lib/checksum.ts';
+import { Random } from '../../../../src/testkit/simulator/plan/random.ts';
+import type { StoryReport } from '../../story-command.ts';
+import type { Build } from '../application/shop.ts';
+import { closeEnds } from '../checks/availability.ts';
+import { DAMAGE_HANDLERS } from '../events/damage.ts';
+import { FAULT_HANDLERS } from '../events/faults.ts';
+import { REQUEST_HANDLERS } from '../events/requests.ts';
+import type { Handlers, Strike } from '../events/strike.ts';
+import { failureOf, type Stop } from '../history.ts';
+import { type Kind, type PlannedEvent, VARIANTS } from '../plans/plan.ts';
+import { describeEvent } from '../plans/plan-text.ts';
+import type { LogLine, WorldSetup } from '../world/environment.ts';
+import type { Application, Host } from '../world/host.ts';
+import type { HostProcess, OwnParts } from '../world/host-process.ts';
+import { withoutLeftovers } from '../world/leftovers.ts';
+import { withSeededEntropy } from '../world/seeded-entropy.ts';
+import { World } from '../world/world.ts';
 
 const HANDLERS = { ...FAULT_HANDLERS, ...DAMAGE_HANDLERS, ...REQUEST_HANDLERS };
 const DATA_LOSSES = ['lost-disk', 'lost-disk', 'flip-stopped', 'delete-stopped'] as const;

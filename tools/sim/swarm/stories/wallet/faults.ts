@@ -1,7 +1,7 @@
 // When and where the swarm's faults hit the wallet's cluster, between edits and rolling releases.
-import type { Build } from '../swarm/application/shop.ts';
-import type { StoryFault } from '../swarm/story-run.ts';
-import type { Host } from '../swarm/world/host.ts';
+import type { Build } from '../../application/shop.ts';
+import type { Host } from '../../world/host.ts';
+import type { StoryFault } from '../story-run.ts';
 import type { WalletRun } from './wallet-run.ts';
 
 const ORDERLY: readonly StoryFault[] = [

@@ -1,12 +1,12 @@
 // The hosts of a run, their network, and the list with which they are started.
-import type { OwnMachines } from '../../../src/cluster/index.ts';
-import type { LogWrite, MemberId } from '../../../src/contracts/index.ts';
-import type { NodeStatus } from '../../../src/node/index.ts';
-import { Random } from '../../../src/testkit/simulator/index.ts';
-import type { Stop } from '../swarm/history.ts';
-import { StoryRun } from '../swarm/story-run.ts';
-import type { LogLine } from '../swarm/world/environment.ts';
-import type { HostProcess, OwnParts } from '../swarm/world/host-process.ts';
+import type { OwnMachines } from '../../../../../src/cluster/index.ts';
+import type { LogWrite, MemberId } from '../../../../../src/contracts/index.ts';
+import type { NodeStatus } from '../../../../../src/node/index.ts';
+import { Random } from '../../../../../src/testkit/simulator/index.ts';
+import type { Stop } from '../../history.ts';
+import type { LogLine } from '../../world/environment.ts';
+import type { HostProcess, OwnParts } from '../../world/host-process.ts';
+import { StoryRun } from '../story-run.ts';
 import { ListJudge } from './judge.ts';
 import { type HostSite, ListedHost } from './listed-host.ts';
 import { ELECTION_MS, HEARTBEAT_MS, type ListedPlan, REPLACE_AFTER_MS } from './plan.ts';

@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { CoxswainError, type ErrorCode, MachineError, type WaitOptions } from 'coxswain';
 import type { HandlerContext } from 'coxswain/cluster';
-import { isUp, type OpenProcess, unlessKilled } from '../swarm/story-run.ts';
+import { isUp, type OpenProcess, unlessKilled } from '../story-run.ts';
 import type { HandlerRun, History, Observation, Outcome } from './judge.ts';
 import { LOST_WRITE } from './lost-writes.ts';
 import type { Mail, WalletCalls } from './wallet.ts';

@@ -10,8 +10,8 @@ import type {
   PeerReach,
   Transport,
   TransportSupports,
-} from '../../../src/contracts/index.ts';
-import type { MemoryNetwork } from '../../../src/memory/index.ts';
+} from '../../../../../src/contracts/index.ts';
+import type { MemoryNetwork } from '../../../../../src/memory/index.ts';
 
 export interface RoutedParts {
   readonly network: MemoryNetwork;

@@ -1,7 +1,7 @@
 // Calls the wishlist, takes it through rollouts and rollbacks, and checks it by a model.
 import { isDeepStrictEqual } from 'node:util';
 import { CoxswainError, MachineError, type WaitOptions } from 'coxswain';
-import { type OpenProcess, unlessKilled } from '../swarm/story-run.ts';
+import { type OpenProcess, unlessKilled } from '../story-run.ts';
 import type { WalletRun } from './wallet-run.ts';
 import {
   FILLER_ROWS,

@@ -3,7 +3,7 @@
 // It repeats those steps on a plain state, which gives the view after each of them. Every result,
 // error, query and message names the view that it saw, and that must be one of these.
 import { isDeepStrictEqual } from 'node:util';
-import type { PatchRecord } from '../../../src/machines/index.ts';
+import type { PatchRecord } from '../../../../../src/machines/index.ts';
 import { firstTables, textOfTables } from './large-tables.ts';
 import type { WalletPlan } from './plan.ts';
 import { endIdOf, type FinalState, type Mail, timerIdOf } from './wallet.ts';

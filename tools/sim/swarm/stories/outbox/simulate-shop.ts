@@ -3,9 +3,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { CoxswainError, FinalError } from 'coxswain';
 import type { Cluster, HandlerContext, OwnMachines } from 'coxswain/cluster';
-import { outcomeOf } from '../../../src/testkit/cluster/cluster-run.ts';
-import type { StoryReport } from '../story-command.ts';
-import { type OpenProcess, unlessKilled } from '../swarm/story-run.ts';
+import { outcomeOf } from '../../../../../src/testkit/cluster/cluster-run.ts';
+import type { StoryReport } from '../../../story-command.ts';
+import { type OpenProcess, unlessKilled } from '../story-run.ts';
 import type { ShopPlan } from './plan.ts';
 import type { NewOrder, ShopCalls, ShopOrder } from './shop.ts';
 import {

@@ -1,9 +1,9 @@
 // Takes the wallet through the releases and faults of one plan, and judges what was observed.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { ClusterMember } from '../../../src/cluster/member/cluster-member.ts';
-import type { StoryReport } from '../story-command.ts';
-import type { OpenProcess } from '../swarm/story-run.ts';
+import type { ClusterMember } from '../../../../../src/cluster/member/cluster-member.ts';
+import type { StoryReport } from '../../../story-command.ts';
+import type { OpenProcess } from '../story-run.ts';
 import { Callers } from './callers.ts';
 import { Faults } from './faults.ts';
 import { findingsIn } from './judge.ts';

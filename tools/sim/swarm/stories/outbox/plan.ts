@@ -1,5 +1,5 @@
 // What one seed does: the size of the cluster, and the faults during its release.
-import { createPrng, nextFloat } from '../../../src/lib/prng.ts';
+import { createPrng, nextFloat } from '../../../../../src/lib/prng.ts';
 
 export interface ShopPlan {
   readonly seed: number;

@@ -1,14 +1,14 @@
 // A host whose processes start from a list. Two such hosts can claim the id of one member.
-import type { LogWrite, MemberId, Storage } from '../../../src/contracts/index.ts';
-import { whenAborted } from '../../../src/host/index.ts';
-import { SimulatedDisk } from '../../../src/testkit/disk/index.ts';
-import type { Random } from '../../../src/testkit/simulator/index.ts';
-import { openStorage } from '../disk/nodes/index.ts';
-import { Host } from '../swarm/world/host.ts';
-import { DATA, type HostDisk } from '../swarm/world/host-disk.ts';
-import type { HostProcess, OwnParts } from '../swarm/world/host-process.ts';
-import { memberOf } from '../swarm/world/member-options.ts';
-import type { World } from '../swarm/world/world.ts';
+import type { LogWrite, MemberId, Storage } from '../../../../../src/contracts/index.ts';
+import { whenAborted } from '../../../../../src/host/index.ts';
+import { SimulatedDisk } from '../../../../../src/testkit/disk/index.ts';
+import type { Random } from '../../../../../src/testkit/simulator/index.ts';
+import { openStorage } from '../../../disk/nodes/index.ts';
+import { Host } from '../../world/host.ts';
+import { DATA, type HostDisk } from '../../world/host-disk.ts';
+import type { HostProcess, OwnParts } from '../../world/host-process.ts';
+import { memberOf } from '../../world/member-options.ts';
+import type { World } from '../../world/world.ts';
 import type { ListedPlan } from './plan.ts';
 import { RoutedTransport } from './routed-transport.ts';
 

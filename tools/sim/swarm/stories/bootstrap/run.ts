@@ -1,7 +1,7 @@
 // Runs members that are started from a list: mishaps for a while, and then an operator who only
 // stops duplicates and does what the log says. In the end every listed member must vote.
-import { KvClient, type KvProposer } from '../../../src/kv/index.ts';
-import type { StoryReport } from '../story-command.ts';
+import { KvClient, type KvProposer } from '../../../../../src/kv/index.ts';
+import type { StoryReport } from '../../../story-command.ts';
 import type { ListedHost } from './listed-host.ts';
 import { Mishaps } from './mishaps.ts';
 import { HEARTBEAT_MS, type ListedPlan, REPLACE_AFTER_MS } from './plan.ts';

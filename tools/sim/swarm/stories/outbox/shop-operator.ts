@@ -2,8 +2,8 @@
 // told with the list of patches, and that list with the notes that a query reads at the end.
 import { isDeepStrictEqual } from 'node:util';
 import { CoxswainError } from 'coxswain';
-import type { ServedData } from '../../../src/http/internal.ts';
-import type { PatchRecord } from '../../../src/machines/index.ts';
+import type { ServedData } from '../../../../../src/http/internal.ts';
+import type { PatchRecord } from '../../../../../src/machines/index.ts';
 import type { ShopCalls } from './shop.ts';
 import type { ShopRun } from './shop-run.ts';
 

@@ -3,10 +3,10 @@
 
 import type { OwnMachines } from 'coxswain/cluster';
 import { ManualClock } from 'coxswain/testkit';
-import { StoryRun } from '../swarm/story-run.ts';
-import type { LogLine } from '../swarm/world/environment.ts';
-import { DATA } from '../swarm/world/host-disk.ts';
-import type { HostProcess } from '../swarm/world/host-process.ts';
+import type { LogLine } from '../../world/environment.ts';
+import { DATA } from '../../world/host-disk.ts';
+import type { HostProcess } from '../../world/host-process.ts';
+import { StoryRun } from '../story-run.ts';
 import { LOST_WRITE } from './lost-writes.ts';
 import type { WalletPlan } from './plan.ts';
 import { walletOf } from './wallet.ts';

@@ -1,5 +1,5 @@
 // What one seed does: the versions of the wallet, the settings of its cluster, and the faults.
-import { createPrng, nextFloat } from '../../../src/lib/prng.ts';
+import { createPrng, nextFloat } from '../../../../../src/lib/prng.ts';
 
 /** The number of versions in each story. */
 export const STORIES = {

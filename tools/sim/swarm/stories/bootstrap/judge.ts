@@ -7,11 +7,11 @@
 // - A store that has lost its vote to another store under the same id never votes again,
 //   unless its address is led back to it between a removal and the addition of another store.
 import { isDeepStrictEqual } from 'node:util';
-import type { LogWrite, MemberId } from '../../../src/contracts/index.ts';
-import { decodeMembers } from '../../../src/formats/index.ts';
-import type { NodeStatus } from '../../../src/node/index.ts';
-import type { Configuration } from '../../../src/raft/index.ts';
-import type { StoryRun } from '../swarm/story-run.ts';
+import type { LogWrite, MemberId } from '../../../../../src/contracts/index.ts';
+import { decodeMembers } from '../../../../../src/formats/index.ts';
+import type { NodeStatus } from '../../../../../src/node/index.ts';
+import type { Configuration } from '../../../../../src/raft/index.ts';
+import type { StoryRun } from '../story-run.ts';
 import type { ListedHost } from './listed-host.ts';
 import { ELECTION_MS, REPLACE_AFTER_MS } from './plan.ts';
 

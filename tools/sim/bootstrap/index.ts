@@ -1,2 +1,0 @@
-export { drawListedPlan } from './plan.ts';
-export { simulateListed } from './run.ts';
