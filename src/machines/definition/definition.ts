@@ -118,7 +118,7 @@ export interface GivenContext<
   readonly at: D;
   /**
    * Cancels a timer, or a message that waits for an attempt or is dead. Returns false if there is
-   * none, or if the message's handler is running.
+   * none, or if the message's handler is running. An earlier attempt may still have had its effect.
    */
   readonly cancel: (id: number | string | undefined) => boolean;
   /**

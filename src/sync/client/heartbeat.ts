@@ -29,14 +29,14 @@ export function heartbeatsFor(
   const [first] = strategies;
   if (first === undefined || !onlyPush(strategies)) return [];
   const { clock, handshake, onChange, peer, random } = parts;
-  const everyMs = Math.max(HEARTBEAT_MS, first.due(ONE_CHANGE) ?? 0);
+  const due = () => Math.max(HEARTBEAT_MS, first.due(ONE_CHANGE) ?? 0);
   const exchange = async (_maxKeys: number, signal: AbortSignal) => {
     // The first contact is up to the stream that pushes.
     const quietMs = clock.now() - (peer.lastContactMs ?? Number.POSITIVE_INFINITY);
-    if (quietMs >= everyMs / 2) await handshake(signal);
+    if (quietMs >= due() / 2) await handshake(signal);
     return { isMore: false };
   };
   const { batch, direction, maxRetries } = first;
-  const strategy = { batch, direction, maxRetries, due: () => everyMs };
+  const strategy = { batch, direction, maxRetries, due };
   return [new StreamDriver(strategy, { exchange, lag: () => ONE_CHANGE, onChange }, clock, random)];
 }

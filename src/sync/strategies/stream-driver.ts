@@ -68,10 +68,22 @@ export class StreamDriver {
   send(event: StreamEvent): void {
     const before = this.#stream.phase;
     const isOver = event.type === 'succeeded' || event.type === 'failed';
-    const { effects, stream } = step(this.#stream, event);
+    const { effects, stream } = this.#step(event);
     this.#stream = stream;
     for (const effect of effects) this.#run(effect);
     if (isOver || before !== stream.phase) this.#work.onChange();
+  }
+
+  /** A step calls the application's strategy. If that throws, the stream rests for a minute. */
+  #step(event: StreamEvent): ReturnType<typeof step> {
+    try {
+      return step(this.#stream, event);
+    } catch (cause) {
+      const message = `the method due of a strategy has thrown: ${messageOf(cause)}`;
+      this.error = new CoxswainError('ERR_INVALID_OPTION', message, { cause });
+      const failure = { type: 'failed', isFinal: true, random: 0 } as const;
+      return step(this.#stream, failure);
+    }
   }
 
   #run(effect: StreamEffect): void {
