@@ -50,8 +50,25 @@ export class KeyCursor {
   position = 0;
   /** True if no walk has met the key before. */
   isFirstVisit = false;
+  /** At a first visit, the value in the base. Undefined if only a lookup can tell. */
+  stored: unknown;
   /** Exists once the walk has left the base. */
   added: Iterator<unknown> | undefined;
+}
+
+/** The keys of a base that the walks have met so far. */
+class ListedKeys {
+  readonly keys: unknown[] = [];
+  /** The keys before this position are deleted, so a queue stays linear. */
+  first = 0;
+  readonly restOfKeys: Iterator<unknown>;
+  /** A real Map gives its values faster in order than by key. */
+  readonly restOfValues: Iterator<unknown> | undefined;
+
+  constructor(base: Keyed) {
+    this.restOfKeys = base.keys();
+    this.restOfValues = base instanceof Map ? base.values() : undefined;
+  }
 }
 
 export class KeyedOverlay implements Keyed {
@@ -68,10 +85,7 @@ export class KeyedOverlay implements Keyed {
    * much of the time of a walk, so that waits until somebody asks for a key.
    */
   #walked: unknown[] | undefined;
-  /** The keys of the base so far. Those before `first` are deleted, so a queue stays linear. */
-  #listed:
-    | { readonly keys: unknown[]; readonly rest: Iterator<unknown>; first: number }
-    | undefined;
+  #listed: ListedKeys | undefined;
 
   constructor(base: Keyed) {
     this.#base = base;
@@ -98,7 +112,7 @@ export class KeyedOverlay implements Keyed {
   get(key: unknown): unknown {
     if (this.added?.has(key)) return this.added.get(key);
     if (this.#isGone(key)) return undefined;
-    return this.#inBase(this.replaced, key);
+    return this.replaced?.has(key) ? this.replaced.get(key) : this.#base.get?.(key);
   }
 
   set(key: unknown, value: unknown): void {
@@ -132,15 +146,16 @@ export class KeyedOverlay implements Keyed {
 
   /** Returns false behind the last key. Like the iterator of a Map, it sees all changes. */
   advance(cursor: KeyCursor): boolean {
-    this.#listed ??= { keys: [], rest: this.#base.keys(), first: 0 };
+    this.#listed ??= new ListedKeys(this.#base);
     const listed = this.#listed;
     while (cursor.added === undefined && !this.isCleared) {
       const at = Math.max(cursor.position, listed.first);
       cursor.isFirstVisit = at === listed.keys.length;
       if (cursor.isFirstVisit) {
-        const { done, value } = listed.rest.next();
+        const { done, value } = listed.restOfKeys.next();
         if (done === true) break;
         listed.keys.push(value);
+        cursor.stored = listed.restOfValues?.next().value;
       }
       cursor.position = at + 1;
       cursor.key = listed.keys[at];
@@ -155,8 +170,9 @@ export class KeyedOverlay implements Keyed {
   }
 
   /** Like `get`, for the key to which the cursor has just advanced. */
-  getAt({ isFirstVisit, key }: KeyCursor): unknown {
-    return isFirstVisit ? this.#inBase(this.#replaced, key) : this.get(key);
+  getAt({ isFirstVisit, key, stored }: KeyCursor): unknown {
+    if (!isFirstVisit) return this.get(key);
+    return this.#replaced?.has(key) ? this.#replaced.get(key) : (stored ?? this.#base.get?.(key));
   }
 
   /** Like `replace`, if `getAt` has just returned the value of the base. */
@@ -171,10 +187,6 @@ export class KeyedOverlay implements Keyed {
     const walked = this.#walked ?? [];
     for (let at = 0; at < walked.length; at += 2) visit(walked[at + 1], walked[at]);
     this.added?.forEach(visit);
-  }
-
-  #inBase(replaced: ReadonlyMap<unknown, unknown> | undefined, key: unknown): unknown {
-    return replaced?.has(key) ? replaced.get(key) : this.#base.get?.(key);
   }
 
   #isGone(key: unknown): boolean {
