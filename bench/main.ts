@@ -8,6 +8,7 @@ import { clients } from './clients.ts';
 import { cluster } from './cluster.ts';
 import { databases } from './databases.ts';
 import { deletingDevice, devices, hubOfDevices, usedDevice } from './devices.ts';
+import { starts, steps, walks } from './everyday.ts';
 import { failover } from './failover.ts';
 import { keys } from './keys.ts';
 import { locks } from './locks.ts';
@@ -106,6 +107,9 @@ function chooseBenches(names: readonly string[]): readonly Bench[] | undefined {
     restore,
     outbox,
     queries,
+    walks,
+    starts,
+    steps,
     migration,
     pauses,
     onDisk,

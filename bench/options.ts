@@ -40,6 +40,7 @@ export const USAGE =
   'npm run bench -- [keys] [clients] [memory] [reads] [snapshots] [store] ' +
   '[sync] [reconcile] [locks] [registry] [databases] [monitor] [machines] ' +
   '[transfers] [service] [archive] [restore] [outbox] [queries] [migration] ' +
+  '[walks] [starts] [steps] ' +
   '[sync-mirror] [sync-splits] [devices] [devices-used] [devices-deleted] [devices-hub] ' +
   '[cluster] [failover] [overload] [restart] [shared] [on-disk] [pauses] [--smoke] ' +
   '[--brief] [--rounds N] [--megabytes N] [--keys N,…] [--rows NAME,…|N,…] [--kills N] ' +

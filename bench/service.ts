@@ -51,14 +51,17 @@ export const service: Bench = {
   name: 'service',
   async run(context: BenchContext): Promise<BenchReport> {
     const [own, ...others] = buildsOf(context.options);
+    const { brief, withLeases } = context.options;
     const all = [
-      embedded(own, 'leases'),
+      ...(brief ? [] : [embedded(own, 'leases')]),
       ...[own, ...others].map((build) => embedded(build, 'default')),
-      ...context.options.withLeases.map((folder) => embedded(buildIn(folder), 'leases')),
-      ...databases(),
+      ...withLeases.map((folder) => embedded(buildIn(folder), 'leases')),
+      ...(brief ? [] : databases()),
     ];
     const systems = all.filter(({ isInstalled }) => isInstalled);
     const rows = await measure(context, systems);
+    const postgres = systems.findIndex(({ name }) => name === POSTGRES);
+    const base = postgres >= 0 ? postgres : systems.length - 1;
     const table = {
       title: 'service: requests to three instances of an HTTP service',
       columns: [
@@ -70,9 +73,9 @@ export const service: Bench = {
         'reads: median',
         'writes: median',
       ],
-      rows: rows.flatMap((row) => cellsOf(systems, row)),
+      rows: rows.flatMap((row) => cellsOf(systems, base, row)),
       notes: [
-        'in brackets: this figure divided by that of PostgreSQL, as a median of the rounds',
+        `in brackets: this figure divided by that of ${systems[base]?.name}, a median of rounds`,
         `leases: readLeaseMs is ${READ_LEASE_MS}, and reads are by lease`,
         'a write is a transfer, and a read gets one balance; mixed: a tenth are writes',
         `not linearizable: coxswain reads with maxStalenessMs ${MAX_STALENESS_MS}`,
@@ -122,8 +125,11 @@ async function measure(
   }
 }
 
-function cellsOf(systems: readonly ServiceSystem[], { name, results }: ServiceRow): string[][] {
-  const base = systems.findIndex((system) => system.name === POSTGRES);
+function cellsOf(
+  systems: readonly ServiceSystem[],
+  base: number,
+  { name, results }: ServiceRow,
+): string[][] {
   return systems.flatMap((system, at) => {
     if (results[at]?.length === 0) return [];
     const figures = FIGURES.map((field) => {

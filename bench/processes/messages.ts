@@ -19,6 +19,8 @@ export interface ProcessResult {
   readonly answered: number;
   /** The snapshots that this member took meanwhile, if it counts them. */
   readonly snapshots?: number;
+  /** The CPU time of one answer, if the process measures it. */
+  readonly cpuMs?: number;
 }
 
 export interface Readiness {
@@ -26,6 +28,8 @@ export interface Readiness {
   readonly port?: number;
   /** Only given in clusters whose followers take loads too. */
   readonly isLeader?: boolean;
+  /** The names of the cases, if the process measures one case for each load. */
+  readonly cases?: readonly string[];
 }
 
 export type ProcessMessage =

@@ -346,3 +346,12 @@ it('npm run bench -- devices measures one till, idle tills and a hub', async () 
   expect(idle.rows).toHaveLength(2);
   expect(column(hub, 'cost')).toContain('bytes for one order');
 }, 300_000);
+
+it('npm run bench -- walks starts steps --smoke compares each case on two builds', async () => {
+  const args = ['walks', 'starts', 'steps', '--smoke', '--checkout', '.', '--json', 'cases.json'];
+  expect(await run('npx', ['tsx', 'bench/main.ts', ...args], folder)).toMatchObject({ code: 0 });
+  const { reports }: Output = JSON.parse(readFileSync(join(folder, 'cases.json'), 'utf8'));
+  const tables = Object.values(reports).flatMap((report) => report.tables);
+  expect(tables.map(({ rows }) => rows.length)).toEqual([9, 7, 4]);
+  for (const table of tables) expect(table.rows.flat()).not.toContain('–');
+}, 300_000);
