@@ -340,6 +340,50 @@ describe('a host', () => {
   });
 });
 
+const ownFilesOf = (urls: readonly string[]) =>
+  urls.flatMap((url) => /\/coxswain\/(dist\/.*)/.exec(url)?.[1] ?? []);
+const packagesOf = (urls: readonly string[]) =>
+  new Set(urls.flatMap((url) => /.*\/node_modules\/([^/]+)/.exec(url)?.[1] ?? []));
+const sourcesOf = (urls: readonly string[]) =>
+  ownFilesOf(urls)
+    .filter((path) => packed.paths.includes(`${path}.map`))
+    .flatMap((path): string[] => JSON.parse(readPacked(`${path}.map`)).sources);
+
+describe('the start of the command line', () => {
+  /** Prints the URL of each script that a command has loaded. Its server refuses every call. */
+  const startOf = (args: readonly string[]) => `
+    import { createServer } from 'node:http';
+    import { Session } from 'node:inspector';
+    const server = createServer((_, response) => response.writeHead(401).end());
+    await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
+    let requests = 0;
+    server.on('request', () => requests++);
+    process.env.COXSWAIN_URLS = 'http://127.0.0.1:' + server.address().port;
+    const { write } = process.stdout;
+    process.stdout.write = process.stderr.write = () => true;
+    process.argv.push(...${JSON.stringify(args)});
+    await import('./node_modules/coxswain/dist/cli/main.js');
+    process.stdout.write = write;
+    process.exitCode = 0;
+    server.close().closeAllConnections();
+    const [session, urls] = [new Session(), []];
+    session.connect();
+    session.on('Debugger.scriptParsed', ({ params }) => urls.push(params.url));
+    session.post('Debugger.enable');
+    console.log(JSON.stringify({ requests, urls }));`;
+  const OF_A_MEMBER =
+    /src.(backups|disk|file|tcp|cluster.member|node.raft-node|machines.recorder)\b/;
+
+  it.each(['--help', 'get app/a --timeout 1'])('loads no code of a member for %s', (line) => {
+    type Loaded = { requests: number; urls: string[] };
+    const { requests, urls } = runInHost<Loaded>('command.mjs', startOf(line.split(' ')));
+    expect(requests > 0).toBe(line !== '--help');
+    expect(sourcesOf(urls)).toContain('../../src/cli/run.ts');
+    expect(sourcesOf(urls).filter((path) => OF_A_MEMBER.test(path))).toEqual([]);
+    expect(packagesOf(urls)).toEqual(new Set(['coxswain', 'xxhash-wasm']));
+  });
+});
+
 describe('the start of a member', () => {
   /** Prints the URL of each script that the command line, a member and a write have loaded. */
   const START = `
@@ -371,16 +415,12 @@ describe('the start of a member', () => {
 
   it('loads few files, and no code or package of a feature that it does not use', () => {
     const urls = runInHost<string[]>('start.mjs', START);
-    const own = urls.flatMap((url) => /\/coxswain\/(dist\/.*)/.exec(url)?.[1] ?? []);
-    const packages = urls.flatMap((url) => /.*\/node_modules\/([^/]+)/.exec(url)?.[1] ?? []);
-    const sources = own
-      .filter((path) => packed.paths.includes(`${path}.map`))
-      .flatMap((path): string[] => JSON.parse(readPacked(`${path}.map`)).sources);
+    const [own, sources] = [ownFilesOf(urls), sourcesOf(urls)];
     expect(sources).toContain('../../src/cluster/open-cluster.ts');
     expect(sources.filter((path) => NOT_NEEDED.some((part) => part.test(path)))).toEqual([]);
     expect(own).not.toContain('dist/chunks/read-page-file.js');
     expect(own.length).toBeLessThanOrEqual(35);
-    expect(new Set(packages)).toEqual(
+    expect(packagesOf(urls)).toEqual(
       new Set(['coxswain', 'croner', 'eventemitter3', 'msgpackr', 'xxhash-wasm']),
     );
   });
