@@ -57,7 +57,7 @@ export class KeyCursor {
 }
 
 /** The keys of a base that the walks have met so far. */
-class ListedKeys {
+class MetKeys {
   readonly keys: unknown[] = [];
   /** The keys before this position are deleted, so a queue stays linear. */
   first = 0;
@@ -85,7 +85,7 @@ export class KeyedOverlay implements Keyed {
    * much of the time of a walk, so that waits until somebody asks for a key.
    */
   #walked: unknown[] | undefined;
-  #listed: ListedKeys | undefined;
+  #listed: MetKeys | undefined;
 
   constructor(base: Keyed) {
     this.#base = base;
@@ -146,7 +146,7 @@ export class KeyedOverlay implements Keyed {
 
   /** Returns false behind the last key. Like the iterator of a Map, it sees all changes. */
   advance(cursor: KeyCursor): boolean {
-    this.#listed ??= new ListedKeys(this.#base);
+    this.#listed ??= new MetKeys(this.#base);
     const listed = this.#listed;
     while (cursor.added === undefined && !this.isCleared) {
       const at = Math.max(cursor.position, listed.first);
