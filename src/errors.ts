@@ -201,7 +201,7 @@ export type ErrorCode =
    * The store is damaged: its contents contradict each other or a checksum.
    *
    * - no command: Run `npx coxswain log verify` on the data directory to see what is damaged. Keep
-   *   the directory: the guide "Damaged data" says how the member heals, and what to do if it
+   *   the directory: "When something fails" says how the member heals, and what to do if it
    *   cannot.
    */
   | 'ERR_STORE_CORRUPT'

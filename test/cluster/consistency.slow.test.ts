@@ -1,4 +1,4 @@
-// The contract in docs/concepts/consistency.md, for keys and machines on whole members and workers.
+// The contract in docs/limits.md, for keys and machines on whole members and workers.
 import { defineMachine } from 'coxswain';
 import { describe, expect, test } from 'vitest';
 import { CALLERS, testCluster } from '../support/cluster/test-cluster.ts';

@@ -1,4 +1,4 @@
-// The bound on the writes that wait in one process, from docs/concepts/consistency.md.
+// The bound on the writes that wait in one process, from docs/limits.md.
 import { expect, test } from 'vitest';
 import { SESSION_WINDOW } from '../../src/raft/sessions.ts';
 import { testCluster } from '../support/cluster/test-cluster.ts';

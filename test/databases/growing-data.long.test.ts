@@ -9,7 +9,7 @@ import { Fleet } from '../support/open-cluster/fleet.ts';
 import { tempFolder } from '../support/open-cluster/members.ts';
 
 const LONG = { timeout: 60_000, interval: 20 };
-const guide = readFileSync('docs/guide/growing-data.md', 'utf8');
+const [, guide] = readFileSync('docs/guide/large-states.md', 'utf8').split('## Data that keeps');
 const block = (language) => RegExp(`\`\`\`${language}\n([^]*?)\`\`\``).exec(guide)[1];
 
 test.skipIf(server === undefined)(

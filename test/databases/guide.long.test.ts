@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
+import { blockWith } from '../../tools/hosts/guides.ts';
 import { bundle } from '../support/bundle.ts';
 import { mariadb, openMariadb } from '../support/databases/mariadb.ts';
 import { openPair, server } from '../support/databases/pair.ts';
@@ -29,9 +30,7 @@ test.skipIf(server === undefined)(
   async () => {
     const pair = await openPair('guide');
     await pair.both('create table orders (id int primary key)');
-    const guide = await readFile('docs/guide/databases.md', 'utf8');
-    const text = /```ts\n([\s\S]*?)```/.exec(guide)?.[1] ?? '';
-    const program = text
+    const program = blockWith('tables', 'syncTables')
       .replace("'shop'", `'${pair.from.options.database}'`)
       .replace("'reports'", `'${pair.to.options.database}'`);
     expect(await run(program)).toBe('running\n');
@@ -48,8 +47,7 @@ test.skipIf(server === undefined || mariadb === undefined)(
         foreign key (customer) references customers (id));
       insert into customers (name) values ('Ann'), ('Bo');
       insert into orders (customer) values (2)`);
-    const guide = await readFile('docs/guide/database-migration.md', 'utf8');
-    const printed = await run(/```ts\n([\s\S]*?)```/.exec(guide)?.[1] ?? '', {
+    const printed = await run(blockWith('tables', 'cutOver('), {
       MYSQL_URL: `mysql://${mariadb?.user}@${mariadb?.host}:${mariadb?.port}/coxswain_test_guide`,
       POSTGRES_URL: `postgres:///${pair.to.options.database}`,
     });
@@ -97,7 +95,7 @@ test.skipIf(server === undefined)('the programs about keys do what the guide say
   const pair = await openPair('guide_keys');
   await pair.both('create table prices (item text primary key, price numeric)');
   await pair.from.query("insert into prices values ('tea', 3.20)");
-  const guide = await readFile('docs/guide/database-connectors.md', 'utf8');
+  const guide = await readFile('docs/guide/tables.md', 'utf8');
   const [, section = ''] = guide.split('## Replicated keys');
   const blocks = [...section.matchAll(/```js\n([\s\S]*?)```/g)].map(([, text = '']) => text);
   const [imports = '', ...first] = (blocks[0] ?? '').split('\n\n');

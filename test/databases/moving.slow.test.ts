@@ -1,10 +1,11 @@
 // After `cutOver`, the application works on the target, and the triggers can always be removed.
-import { readFileSync } from 'node:fs';
+
 import { fromMysql2, fromPg, fromSqlite, sourceReaders, syncTables } from 'coxswain/databases';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { readMysqlSequences } from '../../src/databases/mysql/mysql-sequences.ts';
+import { blockWith } from '../../tools/hosts/guides.ts';
 import { hasty } from '../support/databases/hasty-clock.ts';
 import { mariadb } from '../support/databases/mariadb.ts';
 import { server } from '../support/databases/pair.ts';
@@ -17,8 +18,14 @@ const quiet = { quietMs: 0 };
 const created = { createTables: true };
 const PLAIN = 'create table t (id int primary key); insert into t values (1)';
 const [STOP_POSTGRES, STOP_MYSQL, STOP_SQLITE] = [
-  ...readFileSync('docs/guide/database-migration.md', 'utf8').matchAll(/```sql\n(.*?)```/gs),
-].map(([, statements]) => statements.trim().split('\n'));
+  'default_transaction_read_only',
+  'account lock',
+  'query_only',
+].map((text) =>
+  blockWith('tables', text)
+    .trim()
+    .split(/(?<=;)\n/),
+);
 
 test.each(
   [

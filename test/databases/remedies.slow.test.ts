@@ -1,4 +1,4 @@
-// The remedies for tables in docs/limits.md and docs/guide/restore.md, each with its fault.
+// The remedies for tables in docs/limits.md and docs/guide/backups.md, each with its fault.
 import { join } from 'node:path';
 import { syncTables } from 'coxswain/databases';
 import { recover } from 'coxswain/maintenance';

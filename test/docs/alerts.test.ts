@@ -20,7 +20,7 @@ import {
 import { World } from '../support/cluster/nodes.ts';
 import { readPage } from '../support/docs/pages.ts';
 
-const alerts = await readPage('docs/guide/monitoring.md');
+const alerts = await readPage('docs/reference/alerts.md');
 const metrics = await readPage('docs/reference/metrics.md');
 const world = new World('ab');
 beforeAll(async () => {

@@ -13,9 +13,7 @@ test("the guide to the centre shows the deployment's nginx.conf", () => {
 });
 
 test('that file has each setting of the table under "Load balancers"', () => {
-  const section = read('docs/guide/replicate-sites.md')
-    .split('### Load balancers')[1]
-    .split('\n#')[0];
+  const section = read('docs/guide/sites.md').split('### Load balancers')[1].split('\n#')[0];
   const settings = section.match(/(?<=`)[a-z_]+ [^`]+;(?=`)/g);
   expect(settings).toHaveLength(4);
   for (const setting of settings) expect(nginx).toContain(setting);

@@ -106,7 +106,7 @@ test('members that start while a database is down replicate later, and close qui
   };
   for (const cluster of world.members) {
     const names = { cluster, syncTables, from: {}, to: {}, tables: [] };
-    await run(blockWith('databases', 'whileLeader'), names);
+    await run(blockWith('tables', 'whileLeader'), names);
   }
   await clock.advance(6000);
   isDown = false;

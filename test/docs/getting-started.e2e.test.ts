@@ -13,10 +13,10 @@ import { freeAddress } from '../support/open-cluster/members.ts';
 
 const PORTS = ['7400', '7401', '7402', '7480', '7481', '7482'];
 const free = await Promise.all(PORTS.map(freeAddress));
-const page = (await readPage('docs/guide/getting-started.md')).replace(
-  /127\.0\.0\.1:(\d+)/g,
-  (_, port) => free[PORTS.indexOf(port)],
-);
+const text = await readPage('docs/guide/getting-started.md');
+const page = text
+  .replaceAll('\\\n', '')
+  .replace(/127\.0\.0\.1:(\d+)/g, (_, port) => free[PORTS.indexOf(port)]);
 const folder = mkdtempSync(join(tmpdir(), 'coxswain-start-'));
 writeFileSync(join(folder, 'app.ts'), /```js\n([\s\S]*?)```/.exec(page)[1]);
 const app = join(await bundle(['app.ts'], folder), 'app.mjs');

@@ -11,8 +11,7 @@ import { OWN_TOKEN } from '../support/http/own-token.ts';
 import { served } from '../support/http/served.ts';
 import { CheckedTotal, served as servedWith } from '../support/open-cluster/hand-written.ts';
 
-const read = (name) => readFile(new URL(`../../docs/guide/${name}`, import.meta.url), 'utf8');
-const guide = await read('http.md');
+const guide = await readFile(new URL('../../docs/reference/http.md', import.meta.url), 'utf8');
 
 /** The environment has no proxy settings, so requests go straight to the test's server. */
 function run(program, args, url, cwd) {
@@ -50,7 +49,7 @@ test('every curl line in the guide to HTTP prints what its comment says', async 
   const withMachines = await servedWith({ stock: Stock, total: CheckedTotal });
   const folder = await mkdtemp(join(tmpdir(), 'curl-'));
   onTestFinished(() => rm(folder, { recursive: true }));
-  const lines = (guide + (await read('kv-retention.md'))).match(/^curl .*/gm);
+  const lines = guide.match(/^curl .*/gm);
   expect(lines.length).toBeGreaterThan(15);
   for (const line of lines) {
     const own = line.includes('/v1/machines') ? withMachines.url : url;

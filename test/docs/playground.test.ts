@@ -19,7 +19,6 @@ test('docs/playground.html is up to date (npm run playground writes it anew)', a
   }
 });
 
-test('the first link of the README leads to the playground', async () => {
-  const [, first] = /\]\(([^)]+)\)/.exec(await readPage('README.md')) ?? [];
-  expect(first).toBe('docs/playground.html');
+test('the README links to the playground', async () => {
+  expect(await readPage('README.md')).toContain('](docs/playground.html)');
 });

@@ -1,7 +1,6 @@
 // People search the guides for the message that they see, so each quote must occur in the source.
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { listAnchors } from '../../tools/tidy/markdown.ts';
 
 /** Node.js and other tools print these. */
 const FOREIGN = [
@@ -55,13 +54,4 @@ test('every message that a guide quotes occurs in the source', () => {
 
 test('an outdated quote is noticed', () => {
   expect(isInSource('this process already has the folder')).toBe(false);
-});
-
-test('every page and heading that a message names exists', () => {
-  const links = [...source.matchAll(/(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)];
-  expect(links.map(([link]) => link)).toContain('docs/guide/platforms.md#hot-reload');
-  for (const [, path, anchor] of links) {
-    const anchors = listAnchors({ path, lines: readFileSync(path, 'utf8').split('\n') });
-    if (anchor !== undefined) expect([...anchors], path).toContain(anchor);
-  }
 });

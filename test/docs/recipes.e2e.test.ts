@@ -15,8 +15,8 @@ import { freeAddress } from '../support/open-cluster/members.ts';
 const COUNT = "cluster.keys('visits').set('last', 1).then(() => response.end('counted'))";
 const LISTEN = "Number(process.env.PORT), '127.0.0.1'";
 const SOURCES = {
-  'shared.ts': blockWith('shared-folder', 'shared: true')
-    .concat(blockWith('cluster', 'function drain').replace(/^process.*/, ''))
+  'shared.ts': blockWith('web-service', 'shared: true')
+    .concat(blockWith('web-service', 'function drain').replace(/^process.*/, ''))
     .replace('3000', LISTEN)
     .replace('response.end(JSON.stringify(flags))', COUNT),
   'graceful.ts': `
@@ -25,7 +25,7 @@ const SOURCES = {
     const cluster = await openCluster({ data: 'data' });
     const server = createServer((request, response) => ${COUNT});
     server.listen(${LISTEN}, () => process.send('ready'));
-    ${blockWith('cluster', 'function drain')}`,
+    ${blockWith('web-service', 'function drain')}`,
   // A function's body stands for the module, so that each call evaluates it again.
   'reload.ts': `
     import { defineMachine } from 'coxswain';

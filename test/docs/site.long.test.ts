@@ -52,7 +52,7 @@ describe('the site on a phone', () => {
 
   test.each([
     ['Kubernetes', './guide/production.html'],
-    ['shutdown', './guide/cluster.html'],
+    ['shutdown', './guide/web-service.html'],
     ['ERR_NO_LEADER', './reference/errors.html'],
     ['openCluster', './functions/coxswain_cluster.openCluster.html'],
   ])('a search for %s has %s among its first three results', async (word, page) => {

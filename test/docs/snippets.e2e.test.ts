@@ -35,24 +35,23 @@ test.each([
   expect(promisedBy(comment, printed)).not.toBe(printed);
 });
 
-test('the README starts with the two commands', async () => {
-  const [example, tests] = await blocksOf('README.md');
-  expect(example?.text).toMatch(/^npm ci && npm run example #/);
-  expect(tests?.text).toMatch(/^npm ci && npm test #/);
+test('the README starts with a program, and the commands for a clone', async () => {
+  const [program, commands] = await blocksOf('README.md');
+  expect(program?.text).toContain('await openCluster(');
+  expect(commands?.text).toMatch(/^npm ci\nnpm run example #.*\nnpm test\n/);
 });
 
-// The pages about databases need servers, so the tests in `test/databases` run theirs. The page of
-// types only repeats doc comments.
 const PAGES = (await readdir(join(root, 'docs'), { recursive: true }))
-  .filter(
-    (path) => path.endsWith('.md') && !/^api|^reference.types|database|growing-data/.test(path),
-  )
+  .filter((path) => path.endsWith('.md') && !path.startsWith('api'))
   .map((path) => `docs/${path}`)
   .concat('README.md');
 
 const snippets = await Promise.all(
   PAGES.map(async (page) => {
-    const blocks = (await blocksOf(page)).filter(({ language }) => language === 'ts');
+    // A program that imports `pg` needs a server, so a test in `test/databases` runs it.
+    const blocks = (await blocksOf(page)).filter(
+      ({ language, text }) => language === 'ts' && !text.includes("from 'pg'"),
+    );
     const name = page.replace(/\W/g, '-');
     const texts = blocks.map(({ text }, at) => ({ at, text, name: `${name}-${at}` }));
     return { page, texts };
@@ -72,14 +71,13 @@ const programs = await bundleSnippets();
 
 const pages = snippets.filter(({ texts }) => texts.length > 0);
 
-test('every guide of the main API opens with a program', async () => {
-  const index = await readFile(join(root, 'docs/README.md'), 'utf8');
-  const guides = /## Main API\n[^#]*/.exec(index)?.[0].match(/guide\/[\w-]+\.md/g) ?? [];
-  expect(guides).toContain('guide/state-machines.md');
-  // The tests of `serve` run the shell commands with which that page opens.
-  for (const guide of guides.filter((each) => each !== 'guide/commands.md')) {
-    const [opening] = (await readFile(join(root, 'docs', guide), 'utf8')).split('\n## ');
-    expect.soft(opening, guide).toContain('```ts\n');
+test('every guide opens with a sample', async () => {
+  const guides = PAGES.filter((page) => page.startsWith('docs/guide/'));
+  expect(guides).toContain('docs/guide/state-machines.md');
+  // Each of these has its samples under its headings, and `npm run hosts` or a test runs them.
+  for (const guide of guides.filter((each) => !/getting-started|platforms/.test(each))) {
+    const [opening] = (await readFile(join(root, guide), 'utf8')).split('\n## ');
+    expect.soft(opening, guide).toContain(/production|trouble/.test(guide) ? '```sh\n' : '```ts\n');
   }
 });
 

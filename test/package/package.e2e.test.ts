@@ -200,7 +200,7 @@ describe('the tarball', () => {
 
 describe('a host', () => {
   it('runs the first example of the README', () => {
-    expect(runFirstExample(packed.host)).toBe("[ '12A' ]\n[]\n");
+    expect(runFirstExample(packed.host)).toBe('Anna\n');
   });
 
   it('imports every subpath and finds values there', () => {

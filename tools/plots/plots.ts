@@ -12,7 +12,7 @@ interface PlotSpec {
   readonly nameOf: (row: readonly string[]) => string;
 }
 
-export const PAGE = 'docs/performance.md';
+export const PAGE = 'docs/evidence.md';
 
 const SPECS: readonly PlotSpec[] = [
   {

@@ -64,7 +64,7 @@ export function readUnion(source: Source, name: string): readonly (readonly [str
 }
 
 /** The last doc comment before a node: one line for each paragraph and each item of a list. */
-export function commentOf(source: Source, node: ts.Node): string {
+function commentOf(source: Source, node: ts.Node): string {
   const ranges = ts.getLeadingCommentRanges(source.text, node.getFullStart()) ?? [];
   return plain(ranges.map(({ pos, end }) => source.text.slice(pos, end)).at(-1));
 }

@@ -12,7 +12,7 @@ const INTRODUCTION = [
   [
     '- `not-applied` is a promise that the command was not and never will be applied.',
     '- `unknown` means that it may have been applied, or may be applied later. A second `propose`',
-    '  can apply it twice. Commands of a [session](../guide/raft-node.md#sessions)',
+    '  can apply it twice. Commands of a [session](../guide/interfaces.md#sessions)',
     '  are applied once, however often they are sent.',
     '- `applied` means that it was applied, and only its result is missing.',
   ].join('\n'),

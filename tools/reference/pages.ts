@@ -20,9 +20,7 @@ export const OPTIONS_TABLES: Readonly<Record<string, readonly OptionsTable[]>> =
   'Main API': [
     {
       title: 'openCluster',
-      about:
-        'A whole member in one call. Most options can also ' +
-        'be [variables](../guide/cluster.md#options-and-variables).',
+      about: 'A whole member in one call. Most options can also ' + 'be [variables](#variables).',
       type: 'ClusterOptions',
     },
     {

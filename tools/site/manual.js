@@ -18,10 +18,8 @@ const API = 'tools/site/api.md';
 /** Other pages keep their paths within docs, so a link in an error message is easy to find. */
 const RENAMED = { 'README.md': 'overview', [API]: 'reference/api' };
 const SOURCE_FILE = /\.(ts|yaml)$|\/(Dockerfile|LICENSE)$/;
-/** These repeat the doc comments, or list changes, figures or directories. */
-const MINOR_PAGE = /changelog|reference\/types|^(bench|src)\/README/i;
-/** A new user has never run an earlier release, so the search leaves those pages out. */
-const HISTORY = 'docs/history/';
+/** These list changes, figures or directories. */
+const MINOR_PAGE = /changelog|upgrading|^(bench|src)\/README/i;
 
 const textOf = (page) => Comment.combineDisplayParts(page.content);
 const pathOf = (page) =>
@@ -42,7 +40,6 @@ export function load(app) {
   });
   app.renderer.defineRouter('manual', ManualRouter);
   app.renderer.defineTheme('manual', ManualTheme);
-  app.renderer.on(IndexEvent.PREPARE_INDEX, leaveOutHistory);
   app.renderer.on(IndexEvent.PREPARE_INDEX, indexHeadings);
   // TypeDoc links to the front page as a directory, which needs a server.
   app.renderer.on(PageEvent.END, (page) => {
@@ -67,13 +64,6 @@ function addSourcePages(project) {
     const page = new DocumentReflection(name, project, [{ kind: 'text', text }], {});
     project.addChild(page);
     project.registerReflection(page, undefined, path);
-  }
-}
-
-/** With a boost of 0 instead, TypeDoc would give each later page the headings of another page. */
-function leaveOutHistory(index) {
-  for (const [at, result] of [...index.searchResults.entries()].reverse()) {
-    if (result.isDocument() && pathOf(result).startsWith(HISTORY)) index.removeResult(at);
   }
 }
 

@@ -38,7 +38,6 @@ const ROOT_PAGES = new Set([
   'CONTRIBUTING.md',
   'SECURITY.md',
   'bench/README.md',
-  'src/README.md',
 ]);
 
 export function readTree(root: string): Tree {
@@ -90,7 +89,7 @@ function isSource(path: string): boolean {
 }
 
 function isPage(path: string): boolean {
-  return ROOT_PAGES.has(path) || (path.startsWith('docs/') && path.endsWith('.md'));
+  return ROOT_PAGES.has(path) || /^(docs|src|tools)\/.*\.md$/.test(path);
 }
 
 function listPaths(root: string, folder: string): string[] {

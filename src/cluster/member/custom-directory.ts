@@ -52,13 +52,13 @@ const SIGNS_OF_USE = [STORAGE_RECORD, 'birth.json', 'cluster.json'];
 const ADOPT = 'adopt-storage';
 /** The ancestor of a store that `recover` has filled without a data directory. */
 const UNKNOWN_CLUSTER = '0'.repeat(16);
-const GUIDE = 'coxswain/docs/guide/custom-parts.md';
+const GUIDE = 'coxswain/docs/guide/interfaces.md#changing-the-storage';
 
 /** Throws ERR_STORE_FORMAT if the other kind of storage has used the data directory. */
 export function checkStorageKind(folder: string, isCustom: boolean): void {
   if (!(isCustom ? hasAny(folder, OF_BUILT_IN_STORAGE) : hasCustomStorage(folder))) return;
   const problem = describeKind(folder);
-  const message = `${folder} ${problem}. To change the storage, see ${GUIDE}#changing-the-storage`;
+  const message = `${folder} ${problem}. To change the storage, see ${GUIDE}`;
   throw new CoxswainError('ERR_STORE_FORMAT', message);
 }
 
@@ -273,7 +273,7 @@ function hasStoreFiles(directory: string): boolean {
 function otherKind(folder: string): CoxswainError {
   const message =
     `the storage from openStorage is empty, but ${join(folder, CUSTOM_STORAGE)} has the files of ` +
-    `another kind of storage. To change the storage, see ${GUIDE}#changing-the-storage`;
+    `another kind of storage. To change the storage, see ${GUIDE}`;
   return new CoxswainError('ERR_STORE_FORMAT', message);
 }
 

@@ -7,8 +7,7 @@ import { copyOf } from '../recorder/copy.ts';
 import { RowFiller } from '../recorder/row-filler.ts';
 import { type Fields, pathOfTable, tableShapeOf } from '../recorder/shapes.ts';
 
-const PORTIONS =
-  "see 'Rewriting rows in portions' in coxswain/docs/guide/changing-large-machines.md";
+const PORTIONS = 'see coxswain/docs/guide/changing-machines.md#rewriting-rows-in-portions';
 const COMPUTED = `. A default is a constant. To give each row its own value, ${PORTIONS}`;
 const NESTED = `A default adds only top-level fields. To add a nested field, ${PORTIONS}`;
 

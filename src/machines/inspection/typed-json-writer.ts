@@ -1,5 +1,5 @@
 // Writes a value as typed JSON: JSON in which an object with one field that begins with `$` stands
-// for what JSON lacks, such as `{"$bigint":"12"}`. docs/guide/machine-data.md has all of them.
+// for what JSON lacks, such as `{"$bigint":"12"}`. docs/reference/machine-data.md has all of them.
 import { isDense } from '../../encoding/msgpackr/index.ts';
 import { isPrimitive, type LazyPath, primitiveJson, textOfPath } from '../values/state-path.ts';
 import { bytesIn, fieldOf, typeOf, UNSAVED } from '../values/value-types.ts';

@@ -53,7 +53,10 @@ describe('coxswain serve', () => {
   }, 60_000);
 
   it('runs the shell lines of the guide, and shows values only if it is told to', async () => {
-    const guide = readFileSync(new URL('../../../docs/guide/commands.md', import.meta.url), 'utf8');
+    const guide = readFileSync(
+      new URL('../../../docs/reference/commands.md', import.meta.url),
+      'utf8',
+    );
     const blocks = [...guide.matchAll(/```sh\n([^`]*)```/g)].map(([, block = '']) => block);
     const [first = '', ...lines] = blocks.join('').trim().split('\n');
     const [cwd, http, address] = [tempFolder(), await freeAddress(), await freeAddress()];

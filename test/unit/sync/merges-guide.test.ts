@@ -10,7 +10,7 @@ interface Counter {
   countLikes(post: string): Promise<number>;
 }
 
-const guide = await readFile(new URL('../../../docs/guide/merges.md', import.meta.url), 'utf8');
+const guide = await readFile(new URL('../../../docs/guide/sites.md', import.meta.url), 'utf8');
 const [, code] = /## Counters\n[\s\S]*?```js\n([\s\S]*?)```/.exec(guide) ?? [];
 
 /** By default, the field has the name of the site. */

@@ -9,7 +9,7 @@ import { LoadBalancer, type NodeCall } from '../../../src/services/index.ts';
 import { Activities } from './activities.ts';
 import type { DeployedSite } from './deployed-site.ts';
 
-const GUIDE = new URL('../../../docs/guide/cluster.md', import.meta.url);
+const GUIDE = new URL('../../../docs/guide/web-service.md', import.meta.url);
 const SERVERS = 7;
 const CALLERS = 16;
 const CALL_MS = 10;

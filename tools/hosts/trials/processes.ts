@@ -28,7 +28,7 @@ export const pm2: Host = {
   async run(project, service) {
     await project.install({ pm2: '^7.0.4' });
     project.write('app.mjs', "import './main.js';");
-    const [start, reloadAll = ''] = blockWith('shared-folder', 'pm2 reload').split('\n');
+    const [start, reloadAll = ''] = blockWith('web-service', 'pm2 reload').split('\n');
     // In the foreground, the daemon ends with this command's process group.
     const daemon = await service.start(`COXSWAIN_SHARED=true ${start} --no-daemon`);
     const before = await reachProcesses(service, 4);

@@ -164,8 +164,8 @@ const DEFAULTS: readonly Row[] = [
 ];
 
 export const CHANGING_MACHINES: readonly Mutant[] = [
-  ...fromRows('docs/guide/transactional.md', STRICT),
-  ...fromRows('docs/guide/changing-large-machines.md', LARGE),
+  ...fromRows('docs/guide/state-machines.md', STRICT),
+  ...fromRows('docs/guide/changing-machines.md', LARGE),
   ...fromRows('docs/guide/changing-machines.md', [...ADDITIONS, ...EDITED_INDEXES]),
-  ...fromRows('docs/guide/changing-rows.md', DEFAULTS),
+  ...fromRows('docs/guide/changing-machines.md', DEFAULTS),
 ];

@@ -5,7 +5,7 @@ const BATCHER = 'src/client/call-batcher.ts';
 const CALL = 'src/client/remote-call.ts';
 const LINK = 'src/client/cluster-link.ts';
 
-export const CLIENT: readonly Mutant[] = fromRows('docs/guide/workers.md', [
+export const CLIENT: readonly Mutant[] = fromRows('docs/guide/web-service.md', [
   [
     'repeated-call-is-a-new-one',
     'a call that is sent again gets a new sequence number, and is applied twice',

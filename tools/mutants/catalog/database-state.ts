@@ -8,7 +8,7 @@ const STATE = 'src/node/machine/machine-state.ts';
 const SNAPSHOTTER = 'src/node/machine/snapshotter.ts';
 const KEEPING = 'src/raft/snapshot-keeping.ts';
 
-export const DATABASE_STATE: readonly Mutant[] = fromRows('docs/guide/hand-written-scaling.md', [
+export const DATABASE_STATE: readonly Mutant[] = fromRows('docs/guide/interfaces.md', [
   [
     'shallow-without-a-sync',
     'the log is compacted although the machine has not synced',

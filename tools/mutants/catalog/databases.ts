@@ -4,7 +4,7 @@ import { fromRows, type Mutant } from '../mutant.ts';
 const POSTGRES_STREAMS = 'src/databases/postgres/target/postgres-streams.ts';
 const RECORDS = 'src/databases/postgres/source/change-records.ts';
 
-export const DATABASES: readonly Mutant[] = fromRows('docs/guide/databases.md', [
+export const DATABASES: readonly Mutant[] = fromRows('docs/guide/tables.md', [
   [
     'long-transaction-is-skipped',
     'the rows of a transaction that commits after a later one never arrive',

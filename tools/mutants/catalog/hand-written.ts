@@ -1,7 +1,7 @@
 // Bugs in how `openCluster` runs machines that are written by hand.
 import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
-const GUIDE = 'docs/guide/state-machine-interface.md';
+const GUIDE = 'docs/guide/interfaces.md';
 
 const ROWS: readonly Row[] = [
   [

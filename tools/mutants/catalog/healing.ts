@@ -5,7 +5,7 @@ export const HEALING: readonly Mutant[] = [
   {
     name: 'missing-file-is-no-damage',
     bug: 'a snapshot whose file is missing is never replaced',
-    source: 'docs/guide/damage.md',
+    source: 'docs/guide/troubleshooting.md',
     profile: 'snapshots',
     edits: [
       {
@@ -18,14 +18,14 @@ export const HEALING: readonly Mutant[] = [
   {
     name: 'read-error-is-no-damage',
     bug: 'a file that gives EIO is never replaced',
-    source: 'docs/guide/damage.md',
+    source: 'docs/guide/troubleshooting.md',
     profile: 'snapshots',
     edits: [{ file: 'src/disk/disk-error.ts', find: " || code === 'EIO'", replace: '' }],
   },
   {
     name: 'salvage-fails-at-missing-part',
     bug: 'recover fails if one source lacks a part of its snapshot',
-    source: 'docs/guide/damage.md',
+    source: 'docs/guide/troubleshooting.md',
     profile: 'snapshots',
     edits: [
       {
@@ -38,7 +38,7 @@ export const HEALING: readonly Mutant[] = [
   {
     name: 'healing-member-does-not-count',
     bug: 'a version is activated while a member heals',
-    source: 'docs/guide/damage.md',
+    source: 'docs/guide/troubleshooting.md',
     profile: 'releases',
     edits: [
       {
@@ -51,7 +51,7 @@ export const HEALING: readonly Mutant[] = [
   {
     name: 'lost-entries-are-never-sent',
     bug: 'a follower that has lost its last write never catches up',
-    source: 'docs/guide/damage.md',
+    source: 'docs/guide/troubleshooting.md',
     profile: 'members',
     edits: [
       {
@@ -64,7 +64,7 @@ export const HEALING: readonly Mutant[] = [
   {
     name: 'unlisted-member-never-heals',
     bug: 'a leader heals only the members on its own list',
-    source: 'docs/guide/damage.md',
+    source: 'docs/guide/troubleshooting.md',
     profile: 'members',
     edits: [
       {
@@ -77,14 +77,14 @@ export const HEALING: readonly Mutant[] = [
   {
     name: 'low-followers-are-filled',
     bug: 'a leader with room fills the low disks of a majority',
-    source: 'docs/guide/operations.md',
+    source: 'docs/guide/troubleshooting.md',
     profile: 'disks',
     edits: [{ file: 'src/raft/replication.ts', find: 'ack.isDiskLow === true', replace: 'false' }],
   },
   {
     name: 'corrected-clock-delays-timers',
     bug: 'a leader whose clock was corrected forgets the idle time',
-    source: 'docs/guide/operations.md',
+    source: 'docs/guide/troubleshooting.md',
     profile: 'clocks',
     edits: [
       { file: 'src/raft/clocks.ts', find: 'isCorrection ? 0 : ', replace: '' },
@@ -94,7 +94,7 @@ export const HEALING: readonly Mutant[] = [
   {
     name: 'joiner-is-another-cluster',
     bug: 'recover takes a member that waits to join for another cluster',
-    source: 'docs/guide/damage.md',
+    source: 'docs/guide/troubleshooting.md',
     profile: 'snapshots',
     edits: [
       {
@@ -112,7 +112,7 @@ export const HEALING: readonly Mutant[] = [
   {
     name: 'lone-snapshot-passes-for-empty',
     bug: 'a member that has only its snapshot left never heals',
-    source: 'docs/guide/damage.md',
+    source: 'docs/guide/troubleshooting.md',
     edits: [
       {
         file: 'src/cluster/membership/start-member.ts',

@@ -5,7 +5,7 @@ const AUTHENTICATOR = 'src/http/access/authenticator.ts';
 const KEYS = 'src/http/paths/keys.ts';
 const RIGHTS = 'src/http/access/rights.ts';
 
-export const HTTP: readonly Mutant[] = fromRows('docs/guide/http.md', [
+export const HTTP: readonly Mutant[] = fromRows('docs/reference/http.md', [
   [
     'reader-may-write',
     'a token that may only read sends commands through the client',

@@ -1,7 +1,7 @@
 // Bugs in `LargeMap`, and in the snapshots that hold one.
 import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
-const GUIDE = 'docs/guide/large-map.md';
+const GUIDE = 'docs/guide/large-states.md';
 
 const ROWS: readonly Row[] = [
   [

@@ -1,7 +1,7 @@
 // Bugs in live queries, and in the schemas of keys.
 import type { Mutant } from '../mutant.ts';
 
-const GUIDE = 'docs/guide/live-queries.md';
+const GUIDE = 'docs/guide/timers.md';
 
 export const LIVE_QUERIES: readonly Mutant[] = [
   {

@@ -5,7 +5,7 @@ const OWN = 'src/machines/hosting/core/supervised-machine.ts';
 const SUPERVISOR = 'src/machines/hosting/supervision/supervisor.ts';
 const SNAPSHOTS = 'src/machines/hosting/supervision/early-snapshots.ts';
 const QUOTA = 'src/machines/hosting/state/machine-quota.ts';
-const GUIDE = 'docs/guide/machine-faults.md';
+const GUIDE = 'docs/guide/troubleshooting.md';
 
 const ROWS: readonly Row[] = [
   [

@@ -12,7 +12,7 @@ const LOG = 'src/sync/conflict-records/conflict-log.ts';
 const HELD = 'src/sync/status/held-writes.ts';
 const COPIES = 'src/sync/conflict-records/copy-keys.ts';
 
-export const MERGES: readonly Mutant[] = fromRows('docs/guide/conflicts.md', [
+export const MERGES: readonly Mutant[] = fromRows('docs/guide/sites.md', [
   [
     'objects-travel-unmarked',
     'a site sends objects without their field marks',

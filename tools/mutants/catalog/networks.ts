@@ -1,7 +1,7 @@
 // Bugs on narrow links, with slow DNS and with far members.
 import { forProfile, fromRows, type Mutant } from '../mutant.ts';
 
-const SOURCE = 'docs/guide/regions.md';
+const SOURCE = 'docs/guide/production.md';
 
 export const NETWORKS: readonly Mutant[] = [
   ...fromRows(SOURCE, [

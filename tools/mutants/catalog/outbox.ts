@@ -86,7 +86,7 @@ const ROWS: readonly Row[] = [
 ];
 
 export const OUTBOX: readonly Mutant[] = [
-  ...fromRows('docs/guide/outbox.md', ROWS),
+  ...fromRows('docs/guide/timers.md', ROWS),
   {
     name: 'pause-ends-the-leases',
     bug: 'a consumer sends no keep-lease, so the pause of a release runs its handlers twice',

@@ -48,4 +48,4 @@ const ROWS: readonly Row[] = [
   ],
 ];
 
-export const PATCHES: readonly Mutant[] = fromRows('docs/guide/machine-data.md', ROWS);
+export const PATCHES: readonly Mutant[] = fromRows('docs/guide/monitoring.md', ROWS);

@@ -1,7 +1,7 @@
 // Bugs that let the holder of a read lease answer with old data.
 import { fromRows, type Mutant } from '../mutant.ts';
 
-export const READ_LEASES: readonly Mutant[] = fromRows('docs/concepts/consistency.md', [
+export const READ_LEASES: readonly Mutant[] = fromRows('docs/limits.md', [
   [
     'commit-ignores-holders',
     'the leader commits an entry that the holder of a read lease lacks',

@@ -39,4 +39,4 @@ const ROWS: readonly Row[] = [
   ],
 ];
 
-export const RECORDER: readonly Mutant[] = fromRows('docs/guide/transactional.md', ROWS);
+export const RECORDER: readonly Mutant[] = fromRows('docs/guide/state-machines.md', ROWS);

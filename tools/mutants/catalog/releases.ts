@@ -116,4 +116,4 @@ const ROWS: readonly Row[] = [
   ],
 ];
 
-export const RELEASES: readonly Mutant[] = fromRows('docs/guide/releases.md', ROWS);
+export const RELEASES: readonly Mutant[] = fromRows('docs/guide/production.md', ROWS);

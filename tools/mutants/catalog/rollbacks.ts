@@ -5,7 +5,7 @@ const HOSTING = 'src/machines/hosting';
 
 export const ROLLBACKS: readonly Mutant[] = forProfile(
   'rollbacks',
-  fromRows('docs/guide/releases.md', [
+  fromRows('docs/guide/production.md', [
     [
       'held-version-is-offered',
       'a member agrees to a version that it should hold',

@@ -1,7 +1,7 @@
 // Bugs in how several processes share one folder.
 import { fromRows, type Mutant, type Row } from '../mutant.ts';
 
-const GUIDE = 'docs/guide/shared-folder.md';
+const GUIDE = 'docs/guide/web-service.md';
 
 const ROWS: readonly Row[] = [
   [

@@ -136,7 +136,7 @@ export const STALLS_MUTANTS: readonly Mutant[] = [
   {
     name: 'impaired-member-takes-over-at-once',
     bug: 'leadership goes round in circles when every disk is low',
-    source: 'docs/guide/operations.md',
+    source: 'docs/guide/troubleshooting.md',
     edits: [
       {
         file: 'src/raft/impairments.ts',
@@ -148,7 +148,7 @@ export const STALLS_MUTANTS: readonly Mutant[] = [
   {
     name: 'low-disk-refuses-renewals',
     bug: 'a leader with a low disk refuses renewals, so every lock ends',
-    source: 'docs/guide/operations.md',
+    source: 'docs/guide/troubleshooting.md',
     edits: [
       {
         file: 'src/node/upkeep/low-disk.ts',
@@ -160,7 +160,7 @@ export const STALLS_MUTANTS: readonly Mutant[] = [
   {
     name: 'stuck-member-renews-leases',
     bug: 'a member that applies nothing keeps a lock that it does not know it has',
-    source: 'docs/guide/operations.md',
+    source: 'docs/guide/troubleshooting.md',
     edits: [
       {
         file: 'src/node/requests/requests.ts',
@@ -172,7 +172,7 @@ export const STALLS_MUTANTS: readonly Mutant[] = [
   {
     name: 'clock-step-counts-as-downtime',
     bug: 'after the clocks are set ahead, the next leader fires every timer',
-    source: 'docs/guide/operations.md',
+    source: 'docs/guide/troubleshooting.md',
     edits: [
       {
         file: 'src/raft/log-time.ts',

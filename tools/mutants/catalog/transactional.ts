@@ -1,7 +1,7 @@
 // Bugs in transactional machines: each removes a rule for calls, or for the start of a version.
 import { type Edit, fromRows, type Mutant, type Row } from '../mutant.ts';
 
-const SOURCE = 'docs/guide/transactional.md';
+const SOURCE = 'docs/guide/state-machines.md';
 const EVALUATION = 'src/node/requests/evaluation.ts';
 const EVALUATOR = 'src/machines/hosting/calls/call-evaluator.ts';
 const MACHINE = 'src/machines/machine/transactional-machine.ts';

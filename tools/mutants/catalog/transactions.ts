@@ -7,7 +7,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
   {
     name: 'missing-key-is-not-checked',
     bug: 'a transaction commits although a key that it found missing has been created since',
-    source: 'docs/guide/key-transactions.md',
+    source: 'docs/guide/kv.md',
     edits: [
       { file: READS, find: 'this.conditions.push(', replace: 'if (version) this.conditions.push(' },
     ],
@@ -15,13 +15,13 @@ export const TRANSACTIONS: readonly Mutant[] = [
   {
     name: 'transaction-reads-the-present',
     bug: 'the later reads of a transaction see writes that its first read has not seen',
-    source: 'docs/guide/key-transactions.md',
+    source: 'docs/guide/kv.md',
     edits: [{ file: READS, find: '{ ...query, revision }', replace: 'query' }],
   },
   {
     name: 'winner-ignores-the-contention-lock',
     bug: 'the process of the leader never gives way, so the transactions of the others starve',
-    source: 'docs/guide/key-transactions.md',
+    source: 'docs/guide/kv.md',
     edits: [
       {
         file: 'src/cluster/keys/transactions/contention-lock.ts',

@@ -1,4 +1,4 @@
-// What the page knows about typed JSON and paths. docs/guide/machine-data.md defines both.
+// What the page knows about typed JSON and paths. docs/reference/machine-data.md defines both.
 import { clip } from '../../../lib/clip.ts';
 
 type TaggedJson = Readonly<Record<string, unknown>>;

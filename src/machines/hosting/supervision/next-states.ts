@@ -224,7 +224,7 @@ export class NextStates {
     const message =
       `version ${version} of the machine '${machine}' pauses its calls to copy ` +
       `${tables.join(', ')} (${rows} rows), because ${cause}. To avoid such a pause, see ` +
-      'coxswain/docs/guide/changing-large-machines.md';
+      'coxswain/docs/guide/changing-machines.md#rewriting-rows-in-portions';
     const level = rows < WARNED_ROWS ? 'info' : 'warn';
     this.#deps.notices.once(
       level,

@@ -85,7 +85,7 @@ export class OutboxRequests implements RequestAmender {
       const message =
         `the messages '${name}' in the machine '${machine}' are held back, because the machine ` +
         'has reached its quota and their done or failed makes the state grow. They go on when ' +
-        'there is room: see coxswain/docs/guide/machine-size.md';
+        'there is room: see coxswain/docs/guide/large-states.md#quota';
       notices.tell('warn', `slowed ${machine} ${name}`, { machine, outbox: name }, message);
     }
     return { ...request, room };

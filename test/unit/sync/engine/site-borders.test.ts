@@ -1,4 +1,4 @@
-// The guarantees in docs/guide/replicate-sites.md that end at the border of a site.
+// The guarantees in docs/guide/sites.md that end at the border of a site.
 import { expect, onTestFinished, test } from 'vitest';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 

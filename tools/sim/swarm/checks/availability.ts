@@ -20,7 +20,7 @@ export function* majorityWrites(history: History): Iterable<Finding> {
   }
 }
 
-/** production.md: slow disks delay an election, but do not prevent it. */
+/** Slow disks delay an election, but do not prevent it. */
 export function* slowDisksElect(history: History): Iterable<Finding> {
   const isOnlySlow = ({ faults }: MemberSample) => faults.join() === 'very-slow-disk';
   const lacksLeader = ({ leader, members }: Sample) => {
@@ -80,7 +80,7 @@ export function* keepsRunning({ plan, stops }: History): Iterable<Finding> {
   }
 }
 
-/** operations.md lets a full disk stop a member, and damage.md a damaged entry. */
+/** troubleshooting.md lets a full disk stop a member, and limits.md a damaged entry. */
 function isDocumented({ code, faults, isDamaged }: Stop): boolean {
   if (code === 'ERR_DISK_FULL') return faults.some((fault) => LOW_SPACE.includes(fault));
   return code === 'ERR_STORE_CORRUPT' && isDamaged;

@@ -41,7 +41,7 @@ export function* keysExpireOnTime(history: History): Iterable<Finding> {
     const slackMs = clockSlackMs(history, read.endMs);
     const text = `${id} was due at ${seconds(set.endMs + ttlMs)}, read at ${seconds(read.endMs)}`;
     if (!exists && read.endMs < set.startMs + ttlMs - EARLY_MS - slackMs) yield ['early', text];
-    // kv-retention.md: a new leader extends every lease by the outage.
+    // kv.md: a new leader extends every lease by the outage.
     const terms = new Set(history.samplesIn(set.startMs, read.endMs + 500).map(({ term }) => term));
     if (exists && terms.size === 1 && read.startMs > set.endMs + ttlMs + LATE_MS + slackMs) {
       yield ['late', text];
@@ -56,7 +56,7 @@ export function* doneOnce({ finalState }: History): Iterable<Finding> {
   }
 }
 
-/** outbox.md: a handler runs again only if it threw, died, was blocked or was cut off. */
+/** timers.md: a handler runs again only if it threw, died, was blocked or was cut off. */
 export function* handlerOnce(history: History): Iterable<Finding> {
   for (const [earlier, later] of successiveTurns(history, 'handler')) {
     const { end, endMs, host, startMs } = earlier;
@@ -118,7 +118,7 @@ export function* workResumes(history: History): Iterable<Finding> {
     !turns.some((turn) => turn.kind === kind && turn.startMs > calm.startMs);
   const since = `since ${seconds(calm.startMs)}`;
   if (hasFeature(plan, 'locks') && lacks('lock')) yield ['lock', `nobody got the lock ${since}`];
-  // recurring-jobs.md: a job follows the time of day, so it pauses when the clocks are set back.
+  // A job follows the time of day, so it pauses when the clocks are set back.
   if (history.hasEvent('clock-step', 'boot-clock')) return;
   if (hasFeature(plan, 'jobs') && lacks('job')) yield ['job', `the job has not run ${since}`];
 }

@@ -109,7 +109,7 @@ export function* purgeReachesAll(history: History): Iterable<Finding> {
   }
 }
 
-/** erasure.md: the date holds only if later backups succeed, and by the clocks of that time. */
+/** backups.md: the date holds only if later backups succeed, and by the clocks of that time. */
 export function* purgeDateHolds(history: History): Iterable<Finding> {
   if (history.hasEvent('store-hangs', 'clock-step', 'boot-clock')) return;
   for (const purge of history.purges.filter((each) => !isRolledBack(history, each))) {
@@ -126,7 +126,7 @@ export function idsIn({ keys, shop }: State): Set<string> {
 export function* undoRestores(history: History): Iterable<Finding> {
   for (const undo of history.undos) {
     if (undo.outcome === 'restored' || mayBeLost(history, undo)) continue;
-    // erasure.md: a purge ends the undo of a namespace with a deleted key, as after an expiry.
+    // backups.md: a purge ends the undo of a namespace with a deleted key, as after an expiry.
     const mayHaveExpired =
       undo.endMs - undo.startMs + clockSlackMs(history, undo.endMs) > undo.ttlMs;
     const mayBePurged = mayHaveExpired && history.hasEvent('purge');

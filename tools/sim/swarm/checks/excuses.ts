@@ -7,7 +7,7 @@ const LAST_WRITE_MS = 2000;
 const HEARING_SAMPLES = 4;
 const MAX_CLOCK_OFFSET_MS = 60_000;
 
-/** damage.md: once no majority has sound data, only `recover` is promised to help. */
+/** troubleshooting.md: once no majority has sound data, only `recover` is promised to help. */
 export function beyondHealingFromMs({ samples }: History): number {
   const first = samples.find(({ members }) => {
     const copies = members.filter(({ hasLostData, isChanging }) => !(isChanging && hasLostData));
@@ -16,12 +16,12 @@ export function beyondHealingFromMs({ samples }: History): number {
   return first?.atMs ?? NEVER;
 }
 
-/** storage.md: an older copy of the data directories lacks what has happened since. */
+/** limits.md: an older copy of the data directories lacks what has happened since. */
 export function isRolledBack({ rollbacks }: History, span: Span): boolean {
   return rollbacks.some((rollback) => overlap(rollback, span));
 }
 
-/** storage.md: damage to the last second before a crash looks like an unfinished write. */
+/** limits.md: damage to the last second before a crash looks like an unfinished write. */
 export function mayBeLost(history: History, call: Span): boolean {
   const isTorn = history.tornWrites.some((atMs) =>
     overlap(call, { startMs: atMs - LAST_WRITE_MS, endMs: atMs }),
@@ -32,8 +32,8 @@ export function mayBeLost(history: History, call: Span): boolean {
 /**
  * By how much log time may have jumped up to `untilMs`.
  *
- * operations.md: a member that is elected before it has heard a leader passes its clock's error on.
- * operations.md: a step of a majority's clocks looks like downtime to a member that was down.
+ * limits.md: a member that is elected before it has heard a leader passes its clock's error on.
+ * limits.md: a step of a majority's clocks looks like downtime to a member that was down.
  */
 export function clockSlackMs(history: History, untilMs: number): number {
   const starts = history.starts.filter(({ atMs }) => atMs <= untilMs);
@@ -64,7 +64,7 @@ function leadsBeforeFollowing(history: History, { atMs, host }: Start): boolean 
   return following.length < HEARING_SAMPLES;
 }
 
-/** operations.md: a member that restarts takes a small step back of all clocks for a correction. */
+/** limits.md: a member that restarts takes a small step back of all clocks for a correction. */
 export function setBackMs(history: History, untilMs: number): number {
   const lastStartMs = history.starts.findLast(({ atMs }) => atMs <= untilMs)?.atMs ?? 0;
   const offsets = history

@@ -22,7 +22,7 @@ export function* jobWritesOnce(history: History): Iterable<Finding> {
   }
 }
 
-/** recurring-jobs.md: all processes together make five attempts, unless they close. */
+/** locks.md: all processes together make five attempts, unless they close. */
 export function* attemptsAreCounted(history: History): Iterable<Finding> {
   for (const attempts of runsOf(history)) {
     const counted = attempts.filter(({ isInterrupted }) => !isInterrupted);
@@ -32,13 +32,13 @@ export function* attemptsAreCounted(history: History): Iterable<Finding> {
   }
 }
 
-/** recurring-jobs.md: a run that has begun is retried, even without `catchUp`. */
+/** A run that has begun is retried, even without `catchUp`. */
 export function* begunRunIsRetried(history: History): Iterable<Finding> {
   // A job follows the time of day.
   if (history.jobWrites === undefined || history.hasEvent('clock-step', 'boot-clock')) return;
   for (const attempts of runsOf(history)) {
     const { endMs, id, nextMs = 0, startMs } = attempts.at(-1) as JobAttempt;
-    // limits.md: an attempt may count although its work has not started.
+    // An attempt may count although its work has not started.
     const counted = attempts.filter(({ isInterrupted }) => !isInterrupted);
     if (history.jobWrites.has(id) || counted.length >= MAX_ATTEMPTS - 1) continue;
     if (isExcused(history, startMs, nextMs)) continue;

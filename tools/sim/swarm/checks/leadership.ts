@@ -1,4 +1,4 @@
-// The promises of regions.md: a transfer of under 10 s deposes nobody, a congested leader is
+// The promises for slow links: a transfer of under 10 s deposes nobody, a congested leader is
 // replaced, and leadership returns to a preferred member without flapping.
 import type { History, Sample } from '../history.ts';
 import { hasFeature, PREFERRED } from '../plans/plan.ts';

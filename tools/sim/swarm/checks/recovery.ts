@@ -6,7 +6,7 @@ import { hasFeature } from '../plans/plan.ts';
 import { type Finding, gistOf, seconds } from './check.ts';
 import { idsIn, lostCalls } from './data.ts';
 
-/** storage.md: damage to the last second before a crash looks like an unfinished write. */
+/** limits.md: damage to the last second before a crash looks like an unfinished write. */
 const LAST_WRITES_MS = 2000;
 
 export function* scrubRepairs({ scrubs }: History): Iterable<Finding> {
@@ -38,7 +38,7 @@ export function* restoreIsExact(history: History): Iterable<Finding> {
   }
 }
 
-/** restore.md has the table of refusals. */
+/** The errors with which a restore may be refused. */
 function mayRefuse({ rollbacks }: History, source: Restore['source'], { code }: Failure): boolean {
   if (code === 'ERR_STORE_CORRUPT') return source === 'damaged backups' || rollbacks.length > 0;
   // A damaged backup may have been the one that closed a gap.
@@ -46,7 +46,7 @@ function mayRefuse({ rollbacks }: History, source: Restore['source'], { code }: 
   return code === 'ERR_WRONG_CLUSTER' && rollbacks.length > 0;
 }
 
-/** transactional.md: `context.index` increases, and can serve as an ID. */
+/** state-machines.md: `context.index` increases, and can serve as an ID. */
 export function* indexIsUnique({ finalState, restores }: History): Iterable<Finding> {
   let highest = 0;
   for (const { id, index } of finalState?.shop.orders ?? []) {
@@ -87,7 +87,7 @@ export function* historyIsExact(history: History): Iterable<Finding> {
   }
 }
 
-/** restore.md: the files of the members replace each other, so each member needs a gap. */
+/** The files of the members replace each other, so each member needs a gap. */
 function mayHaveGap(history: History): boolean {
   const { samples, warnings } = history;
   if (history.hasEvent('store-emptied', 'toggle-archive', 'roll-back-disks')) return true;
@@ -99,12 +99,12 @@ function mayHaveGap(history: History): boolean {
     (samples.some(({ well }) => !well.includes(id)) || history.hasEvent('flip-running', 'purge')) &&
     warnings.some(({ host, message }) => host === id && message.includes('the archive lacks'));
   const ids = samples[0]?.members.map(({ id }) => id) ?? [];
-  // limits.md: the files of a lost data directory can outlast the log files that follow them.
+  // The files of a lost data directory can outlast the log files that follow them.
   if (!hasFeature(history.plan, 'long-retention') && ids.some(hasLost)) return true;
   return ids.every((id) => hasLost(id) || hasGap(id));
 }
 
-/** damage.md: with all data directories, `recover` has everything, or refuses because of damage. */
+/** With all data directories, `recover` has everything, or refuses because of damage. */
 export function* salvageIsComplete(history: History): Iterable<Finding> {
   for (const { atMs, hasSoundMajority, result } of history.salvages) {
     const when = `the disks from ${seconds(atMs)}`;

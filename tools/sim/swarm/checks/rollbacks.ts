@@ -1,4 +1,4 @@
-// The promises of releases.md about a release that is held, and about a machine that leaves.
+// The promises of changing-machines.md about a held release, and about a machine that leaves.
 import { type History, NEVER } from '../history.ts';
 import { type Finding, seconds } from './check.ts';
 import { beyondHealingFromMs } from './excuses.ts';

@@ -1,4 +1,4 @@
-// The tighter promises of operations.md, for a run with one gray failure that never ends. The
+// The tighter promises of troubleshooting.md, for a run with one gray failure that never ends. The
 // healthy majority confirms writes, grants locks, runs jobs and delivers messages all the same. A
 // sick member that cannot serve fails `/ready`, and logs why.
 import type { History, Span, Turn } from '../history.ts';

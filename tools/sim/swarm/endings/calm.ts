@@ -100,7 +100,7 @@ async function outliveBackups(world: World): Promise<void> {
   }
 }
 
-/** erasure.md: the operator removes files without the cluster's marker, and abandoned histories. */
+/** backups.md: the operator removes files without the cluster's marker, and abandoned histories. */
 function expiringPrefixes({ history, members, store }: World): readonly string[] {
   const present = members.map(({ id, process }) => `${id}_${process?.backend?.member.store}`);
   if (history.rollbacks.length > 0) return present;

@@ -124,7 +124,7 @@ async function admit(world: World, host: Host): Promise<void> {
   host.standing = 'settled';
 }
 
-/** membership.md: after a failure, the operator adds the new member and removes the old one. */
+/** production.md: after a failure, the operator adds the new member and removes the old one. */
 async function replaceMember({ host, world }: Strike<'replace-member'>): Promise<void> {
   const successor = host.standing === 'settled' ? startNewHost(world) : undefined;
   if (successor === undefined) return;

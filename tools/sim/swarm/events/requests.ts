@@ -50,7 +50,7 @@ async function storeAndPurge({ host, random, world }: Strike<'purge'>): Promise<
     ...random.pick([{}, { keys: ['users'] }]),
     ...wait,
   }).catch((error) => {
-    // erasure.md: leave out a namespace that another purge has emptied.
+    // Leave out a namespace that another purge has emptied.
     if (!String(error).includes('no keys and no history')) throw error;
     return purge(cluster, wait);
   });
