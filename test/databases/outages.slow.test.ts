@@ -4,7 +4,7 @@ import { fromPg } from 'coxswain/databases';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { systemClock } from '../../src/host/index.ts';
-import { openLine } from '../support/databases/line.ts';
+import { TcpProxy } from '../../tools/chaos/tcp-proxy.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 
 describe.skipIf(server === undefined)('the replication', () => {
@@ -16,7 +16,7 @@ describe.skipIf(server === undefined)('the replication', () => {
 
   test('says why it waits while the target is down, and then goes on', async () => {
     await pair.both('create table patient (id int primary key)');
-    const line = await openLine();
+    const line = await TcpProxy.open(() => server);
     const { database } = pair.to.options;
     const pool = new pg.Pool({ ...server, host: '127.0.0.1', port: line.port, database });
     const warnings: string[] = [];
@@ -25,7 +25,8 @@ describe.skipIf(server === undefined)('the replication', () => {
     const sync = await pair.sync(['patient'], { to: fromPg(pool), logger });
     await sync.caughtUp();
     const { retainedBytes = 0 } = sync.status();
-    line.cut();
+    line.refuse();
+    line.hangUp();
     await pair.from.query('insert into patient select generate_series(1, 1000)');
     while (sync.status().errorCount < 2) await pair.from.query('select');
     expect(sync.status().retainedBytes).toBeGreaterThan(retainedBytes + 50_000);
@@ -34,7 +35,7 @@ describe.skipIf(server === undefined)('the replication', () => {
       reason: expect.stringContaining(`${database} at 127.0.0.1:${line.port}: `),
     });
     expect(sync.status().lagMs).toBeGreaterThan(0);
-    line.mend();
+    line.accept();
     await sync.caughtUp();
     await pair.same('select * from patient order by id');
     expect(sync.status()).toMatchObject({ state: 'running', lagMs: 0 });
@@ -84,7 +85,7 @@ describe.skipIf(server === undefined)('the replication', () => {
 
   test('gives up on a connection that is dead without an error', async () => {
     await pair.both('create table silent (id int primary key)');
-    const line = await openLine();
+    const line = await TcpProxy.open(() => server);
     const { database } = pair.to.options;
     const pool = new pg.Pool({ ...server, host: '127.0.0.1', port: line.port, database });
     const late = new Set<() => void>();
@@ -98,7 +99,7 @@ describe.skipIf(server === undefined)('the replication', () => {
     };
     const sync = await pair.sync(['silent'], { to: fromPg(pool), clock });
     await sync.caughtUp();
-    void line.freeze();
+    void line.silence();
     await pair.from.query('insert into silent values (1)');
     const done = sync.caughtUp();
     while (sync.status().lagMs === 0) await pair.from.query('select');

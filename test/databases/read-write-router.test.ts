@@ -2,7 +2,7 @@
 import { ReadWriteRouter } from 'coxswain/databases';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { openLine } from '../support/databases/line.ts';
+import { TcpProxy } from '../../tools/chaos/tcp-proxy.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 
 describe.skipIf(server === undefined)('a ReadWriteRouter', () => {
@@ -56,19 +56,20 @@ describe.skipIf(server === undefined)('a ReadWriteRouter', () => {
   });
 
   test('does not repeat a write whose connection was lost before the answer', async () => {
-    const line = await openLine();
+    const line = await TcpProxy.open(() => server);
     const pool = new pg.Pool({ ...pair.from.options, port: line.port });
     const distant = new ReadWriteRouter({ servers: [pool] });
     let calls = 0;
     const unknown = distant.write(async (client) => {
       calls++;
       await add(5)(client);
-      line.cut();
+      line.refuse();
+      line.hangUp();
     });
     await expect(unknown).rejects.toMatchObject({ code: 'ERR_DATABASE', outcome: 'unknown' });
     expect(calls).toBe(1);
     await expect(distant.write(add(5))).rejects.toMatchObject({ outcome: 'not-applied' });
-    line.mend();
+    line.accept();
     await distant.write(add(6));
     await pool.end();
     line.close();

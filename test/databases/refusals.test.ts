@@ -2,7 +2,7 @@
 import { fromPg, syncTables } from 'coxswain/databases';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { openLine } from '../support/databases/line.ts';
+import { TcpProxy } from '../../tools/chaos/tcp-proxy.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 
 describe.skipIf(server === undefined)('syncTables refuses', () => {
@@ -99,8 +99,8 @@ describe.skipIf(server === undefined)('syncTables refuses', () => {
   });
 
   test('a server that cannot be reached, by name', async () => {
-    const line = await openLine();
-    line.cut();
+    const line = await TcpProxy.open(() => server);
+    line.refuse();
     const pool = new pg.Pool({ host: '127.0.0.1', port: line.port, database: 'reports' });
     const options = { from: fromPg(pool), to: fromPg(pair.to), tables: ['solid'] };
     const error = await syncTables(options).catch((reason: unknown) => reason);

@@ -4,8 +4,9 @@ import mysql from 'mysql2/promise';
 import pg from 'pg';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../src/host/index.ts';
-import { openLine } from '../support/databases/line.ts';
+import { TcpProxy } from '../../tools/chaos/tcp-proxy.ts';
 import { mariadb } from '../support/databases/mariadb.ts';
+import { server } from '../support/databases/pair.ts';
 import { lacks, useSides } from '../support/databases/two-sides.ts';
 
 const sides = useSides('silent', ['postgres', 'mariadb']);
@@ -29,7 +30,7 @@ function holdTimers() {
 
 /** Another pool for the same database, whose connections can be silenced. */
 async function openPool(dialect: string, side, max: number, more = {}) {
-  const line = await openLine(dialect === 'mariadb' ? mariadb : undefined);
+  const line = await TcpProxy.open(() => (dialect === 'mariadb' ? mariadb : server));
   const address = { host: '127.0.0.1', port: line.port };
   const [[database]] = await side.rows(
     `select ${dialect === 'mariadb' ? 'database' : 'current_database'}()`,
@@ -59,7 +60,7 @@ describe.each([
     await stream.caughtUp();
     await stream.pause();
     await settle();
-    const isLost = line.freeze();
+    const isLost = line.silence();
     await ends.from.run(`insert into ${table} values (1)`);
     stream.resume();
     await isLost;

@@ -1,8 +1,7 @@
-// The lines between the sites of a storm: in memory, or real TCP connections through relays.
-import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+// The lines between the sites of a storm: in memory, or real TCP connections through proxies.
 import { type Clock, MemoryNetwork, type Transport } from 'coxswain';
 import { TcpTransport } from 'coxswain/tcp';
+import { Network } from '../../../tools/chaos/network.ts';
 import { freePort } from '../tcp/members.ts';
 
 export interface Wan {
@@ -38,29 +37,29 @@ export function memoryWan(clock: Clock, seed: number): Wan {
   };
 }
 
-/** One direction of a connection. */
-interface Flow {
-  readonly from: string;
-  readonly to: string;
-  readonly socket: Socket;
-}
-
 /** A cut line is silent, and delivers its bytes later. A bad line resets every connection. */
 export class TcpWan implements Wan {
-  /** The number of bytes that the relays have passed on. */
-  bytes = 0;
+  readonly #ids: readonly string[];
+  readonly #network: Network;
   readonly #ports = new Map<string, number>();
-  readonly #flows = new Set<Flow>();
-  readonly #cuts = new Set<string>();
-  readonly #servers: Server[] = [];
   readonly #transports: Transport[] = [];
-  /** The port of the relay for the calls from one member to another. */
-  readonly #relays = new Map<string, number>();
+  /** For each member, the addresses at which it reaches the others. */
+  readonly #routes = new Map<string, Readonly<Record<string, string>>>();
+
+  private constructor(ids: readonly string[]) {
+    this.#ids = ids;
+    this.#network = new Network(ids, (id) => this.#ports.get(id));
+  }
 
   static async open(ids: readonly string[]): Promise<TcpWan> {
-    const wan = new TcpWan();
-    for (const from of ids) for (const to of ids) if (from !== to) await wan.#relay(from, to);
+    const wan = new TcpWan(ids);
+    for (const id of ids) wan.#routes.set(id, await wan.#network.open(id));
     return wan;
+  }
+
+  /** The number of bytes that the proxies have passed on. */
+  get bytes(): number {
+    return this.#network.bytes;
   }
 
   transport(id: string, clock: Clock): Transport {
@@ -74,68 +73,34 @@ export class TcpWan implements Wan {
         this.#ports.set(id, port);
       },
       setPeers: (peers) => {
-        const addressOf = (to: string) => `127.0.0.1:${this.#relays.get(`${id} ${to}`)}`;
+        const addressOf = (to: string) => this.#routes.get(id)?.[to] ?? '';
         inner.setPeers(peers.map((peer) => ({ ...peer, address: addressOf(peer.id) })));
       },
       send: (to, parts, lane) => inner.send(to, parts, lane),
       reachability: () => inner.reachability(),
       close: async () => {
         this.#ports.delete(id);
-        for (const { from, socket } of this.#flows) if (from === id) socket.destroy();
+        this.#network.reset(id);
         void inner.close();
       },
     };
   }
 
   cutOneWay(from: string, to: string): void {
-    this.#cuts.add(`${from} ${to}`);
-    for (const flow of this.#flows) if (flow.from === from && flow.to === to) flow.socket.pause();
+    this.#network.trouble(from, to, { isCut: true });
   }
 
   heal(): void {
-    this.#cuts.clear();
-    for (const { socket } of this.#flows) socket.resume();
+    for (const from of this.#ids) for (const to of this.#ids) this.#network.trouble(from, to, {});
   }
 
   spoil(): () => void {
-    const reset = () => {
-      for (const { socket } of this.#flows) socket.destroy();
-    };
-    reset();
-    return reset;
+    this.#network.reset();
+    return () => this.#network.reset();
   }
 
   close(): void {
-    for (const server of this.#servers) server.close();
     for (const transport of this.#transports) void transport.close();
-    this.spoil();
-  }
-
-  async #relay(from: string, to: string): Promise<void> {
-    const server = createServer({ noDelay: true }, (caller) => {
-      const port = this.#ports.get(to);
-      if (port === undefined) return void caller.destroy();
-      const called = connect({ port, host: '127.0.0.1', noDelay: true });
-      this.#pass({ from, to, socket: caller }, called);
-      this.#pass({ from: to, to: from, socket: called }, caller);
-    });
-    this.#servers.push(server);
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    this.#relays.set(`${from} ${to}`, (server.address() as AddressInfo).port);
-  }
-
-  #pass(flow: Flow, other: Socket): void {
-    const { from, socket, to } = flow;
-    this.#flows.add(flow);
-    socket.on('data', (bytes) => {
-      this.bytes += bytes.length;
-      other.write(bytes);
-    });
-    socket.on('error', () => undefined);
-    socket.on('close', () => {
-      this.#flows.delete(flow);
-      other.destroy();
-    });
-    if (this.#cuts.has(`${from} ${to}`)) socket.pause();
+    this.#network.close();
   }
 }

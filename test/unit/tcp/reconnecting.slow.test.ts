@@ -1,20 +1,27 @@
 // Whatever happens to a connection, the two members soon have one again, and only one.
 import dns from 'node:dns';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { parseAddress } from '../../../src/host/index.ts';
 import { createPrng, nextInteger } from '../../../src/lib/prng.ts';
 import { messageOf } from '../../../src/tcp/messages.ts';
-import { Line } from '../../support/tcp/line.ts';
+import { TcpProxy } from '../../../tools/chaos/tcp-proxy.ts';
 import { openParty, Stranger, until } from '../../support/tcp/party.ts';
 import { helloOf } from '../../support/tcp/talk.ts';
+
+async function proxyTo(address: string): Promise<TcpProxy> {
+  const proxy = await TcpProxy.open(() => parseAddress('target', address));
+  onTestFinished(() => proxy.close());
+  return proxy;
+}
 
 test('a peer that falls silent without closing its connection is called again', async () => {
   const a = await openParty('a', { silenceMs: 300 });
   const b = await openParty('b');
-  const line = await Line.to(b.address);
+  const line = await proxyTo(b.address);
   a.knows({ id: 'b', address: line.address });
   await a.reaches(b, 'before');
-  line.freeze();
+  void line.silence();
   await until(() => line.calls > 1);
   expect(a.logged[0]).toContain('nothing was heard for 300 ms');
   await a.reaches(b, 'after');
@@ -34,12 +41,12 @@ test('a frame that a reset has cut off is not delivered, and the next frame is',
 
 test('calls that are reset during the handshake are repeated until one succeeds', async () => {
   const [a, b] = [await openParty('a'), await openParty('b')];
-  const line = await Line.to(b.address);
-  line.isBroken = true;
+  const line = await proxyTo(b.address);
+  line.refuse();
   a.knows({ id: 'b', address: line.address });
   await until(() => line.calls > 5);
   expect(a.faultOf('b')).toMatch(/ECONNRESET|closed/);
-  line.isBroken = false;
+  line.accept();
   await a.reaches(b, 'at last');
 });
 
@@ -72,7 +79,7 @@ describe('a member that has moved', () => {
 test('two members that call each other at the same time keep one connection', async () => {
   const prng = createPrng(1);
   const [a, b] = [await openParty('a'), await openParty('b')];
-  const [toA, toB] = [await Line.to(a.address), await Line.to(b.address)];
+  const [toA, toB] = [await proxyTo(a.address), await proxyTo(b.address)];
   for (let round = 0; round < 40; round++) {
     const naming = [
       () => a.knows({ id: 'b', address: toB.address }),
@@ -102,7 +109,7 @@ test('naming the same peers again and again does not delay a call', async () => 
 
 test('a peer that is no longer named is forgotten once its call has failed', async () => {
   const a = await openParty('a', { handshakeTimeoutMs: 50 });
-  const line = await Line.to(a.address);
+  const line = await proxyTo(a.address);
   a.knows({ id: 'b', address: line.address });
   await until(() => line.calls === 1);
   a.knows();
