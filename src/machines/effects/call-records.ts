@@ -9,6 +9,7 @@
 // value of each of its records. A purged record has neither a kind nor a value.
 import { MsgpackReader, MsgpackWriter } from '../../encoding/msgpack/index.ts';
 import { frameError } from '../../lib/bytes.ts';
+import { groupBySize } from '../../lib/group-by-size.ts';
 import {
   type IdempotencyKey,
   KEY_REUSED,
@@ -203,16 +204,11 @@ function expiresBefore(one: CallRecord, other: CallRecord): boolean {
 
 function* blocksOf(records: readonly CallRecord[]): Generator<Uint8Array, void> {
   const writer = new MsgpackWriter();
-  let list: unknown[] = [];
-  let bytes = 0;
-  for (const record of records) {
-    if (bytes >= BLOCK_BYTES) {
-      yield writer.write(list);
-      list = [];
-      bytes = 0;
+  for (const block of groupBySize(records, sizeOf, BLOCK_BYTES)) {
+    const list: unknown[] = [];
+    for (const { checksum, dueMs, key, kind, value } of block) {
+      list.push(key, checksum, dueMs, kind, value);
     }
-    list.push(record.key, record.checksum, record.dueMs, record.kind, record.value);
-    bytes += sizeOf(record);
+    yield writer.write(list);
   }
-  yield writer.write(list);
 }

@@ -14,6 +14,7 @@
 
 import { MsgpackReader, MsgpackWriter } from '../../encoding/msgpack/index.ts';
 import { frameError } from '../../lib/bytes.ts';
+import { groupBySize } from '../../lib/group-by-size.ts';
 import { DueHeap, type HeapItem, isDueBefore } from '../values/due-heap.ts';
 import { bytesOf, foldValue } from '../values/fold-value.ts';
 import type { UndoLog } from '../values/undo-log.ts';
@@ -183,17 +184,16 @@ function anyName(): boolean {
 
 function* blocksOf(lastId: number, timers: readonly PendingTimer[]): Generator<Uint8Array, void> {
   const writer = new MsgpackWriter();
-  let list: unknown[] = [lastId];
-  let bytes = 0;
-  for (const { cause, dueMs, id, input, isDate, name } of timers) {
-    if (bytes >= BLOCK_BYTES) {
-      yield writer.write(list);
-      list = [lastId];
-      bytes = 0;
+  for (const block of groupBySize(
+    timers,
+    ({ input }) => NODE_BYTES + bytesOf(input),
+    BLOCK_BYTES,
+  )) {
+    const list: unknown[] = [lastId];
+    for (const { cause, dueMs, id, input, isDate, name } of block) {
+      if (isDate) list.push(id, dueMs, [name, cause, true], input);
+      else list.push(id, dueMs, cause === undefined ? name : [name, cause], input);
     }
-    if (isDate) list.push(id, dueMs, [name, cause, true], input);
-    else list.push(id, dueMs, cause === undefined ? name : [name, cause], input);
-    bytes += NODE_BYTES + bytesOf(input);
+    yield writer.write(list);
   }
-  yield writer.write(list);
 }

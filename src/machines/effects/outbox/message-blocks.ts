@@ -7,6 +7,7 @@
 // with a chosen ID has `cause`.
 import { MsgpackReader, MsgpackWriter } from '../../../encoding/msgpack/index.ts';
 import { frameError } from '../../../lib/bytes.ts';
+import { groupBySize } from '../../../lib/group-by-size.ts';
 import type { MessageError } from '../../definition/outbox-types.ts';
 import { bytesOf } from '../../values/fold-value.ts';
 
@@ -112,17 +113,11 @@ export function hasRevisedFields({ isCancelled, outcome, turn }: StoredMessage):
 export function* writeBlocks(all: OutboxBlock): Generator<Uint8Array, void> {
   const writer = new MsgpackWriter();
   let leases = all.leases.map((lease) => LEASE_FIELDS.map((field) => lease[field]));
-  let rows: unknown[] = [];
-  let bytes = 0;
-  for (const message of all.messages) {
-    if (bytes >= BLOCK_BYTES) {
-      yield writer.write([all.lastNumber, all.term, leases, rows]);
-      [leases, rows, bytes] = [[], [], 0];
-    }
-    rows.push(fieldsOf(message).map((field) => message[field]));
-    bytes += sizeOfMessage(message);
+  for (const block of groupBySize(all.messages, sizeOfMessage, BLOCK_BYTES)) {
+    const rows = block.map((message) => fieldsOf(message).map((field) => message[field]));
+    yield writer.write([all.lastNumber, all.term, leases, rows]);
+    leases = [];
   }
-  yield writer.write([all.lastNumber, all.term, leases, rows]);
 }
 
 /** Throws ERR_FRAME. */
