@@ -8,6 +8,7 @@ import { type Finding, sortFindings } from './finding.ts';
 import { checkFrontDoors } from './front-doors.ts';
 import { checkImports } from './import-rules.ts';
 import { checkLengths } from './lengths.ts';
+import { checkOldVersions } from './old-versions.ts';
 import { checkPurity } from './purity.ts';
 import { checkSpreads } from './spreads.ts';
 import type { Tree } from './tree.ts';
@@ -23,6 +24,7 @@ export function checkTree(tree: Tree, minimums?: Minimums): readonly Finding[] {
     ...checkCycles(tree),
     ...checkPurity(tree),
     ...checkLengths(tree),
+    ...checkOldVersions(tree),
     ...checkSpreads(tree),
     ...checkTypeNames(tree),
     ...checkWords(tree),
