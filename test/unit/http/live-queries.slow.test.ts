@@ -47,7 +47,7 @@ test('2,000 different watches of a client share a few connections', async () => 
   members.a.server.on('connection', () => connections++);
   const seats = await through(url);
   const watches = Array.from({ length: 2000 }, (_, at) => valuesOf(seats.isHeld.watch(`${at}`)));
-  await lastOf(watches[1999], false);
+  for (const watch of watches) await lastOf(watch, false);
   await direct.hold('1234');
   await lastOf(watches[1234], true);
   expect(watches.flatMap(({ values }) => values)).toHaveLength(2001);
