@@ -11,7 +11,6 @@ export {
 export type { BackupObject, BackupStore } from './backup-store.ts';
 export { compareStamps } from './file-order.ts';
 export type { FolderRecord } from './folder-marker.ts';
-export { inSlices } from './in-slices.ts';
 export { isRefusal } from './is-refusal.ts';
 export { ownerOf } from './owner-marker.ts';
 export type { BackupOwner } from './retired-stores.ts';

@@ -1,6 +1,6 @@
 // Removes expired files. It only logs a failure, because no backup depends on a removal.
 import type { Clock, Logger } from '../contracts/index.ts';
-import { inSlices } from './in-slices.ts';
+import { inSlices } from '../host/index.ts';
 import type { TimedStore } from './timed-store.ts';
 
 /** If removals fail for this long, the other files wait for the next attempt. */

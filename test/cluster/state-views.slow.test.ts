@@ -2,7 +2,7 @@
 import { defineMachine } from 'coxswain';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { MemberBackend } from '../../src/cluster/member/member-backend.ts';
-import { inBackground } from '../../src/machines/hosting/core/background-steps.ts';
+import { inBackground } from '../../src/host/index.ts';
 import { SupervisedMachine } from '../../src/machines/hosting/core/supervised-machine.ts';
 import { StateExport } from '../../src/machines/index.ts';
 import { releasing } from '../support/cluster/releasing.ts';

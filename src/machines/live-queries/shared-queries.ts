@@ -4,7 +4,6 @@
 // somebody waits for them. A waiter takes no answer from a generation before its own, so it never
 // goes back. Without queries there is no subscription, and a command costs nothing more.
 import type { Cancel, Clock, Proposer, ReadOptions } from '../../contracts/index.ts';
-import { nextTurn } from '../../host/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
 import type { StateChanges } from '../abilities/index.ts';
 import { answerOf, type EncodedQuery, encodeQuery, type HashedAnswer } from './answer.ts';
@@ -29,19 +28,11 @@ interface OpenWait {
   readonly waiter: QueryWaiter;
 }
 
-interface RoundResult {
-  /** The transient error that has ended the round, if one has. */
-  readonly obstacle: Error | undefined;
-  /** It leaves out the other work between the slices. */
-  readonly tookMs: number;
-}
-
 /** Under steady changes, rounds take a fifth of the time, and are at least 5 ms apart. */
 const COST_FACTOR = 5;
 const MIN_COST_MS = 5;
 const MAX_COST_MS = 2000;
-/** A round lets other work run after this time. It looks at the clock after each group of reads. */
-const SLICE_MS = 10;
+/** A round reads this many queries at once. Between groups, the node lets the event loop turn. */
 const GROUP_SIZE = 16;
 /** An answer is kept at least this long for a watcher that is between two waits. */
 const KEEP_MS = 1000;
@@ -106,7 +97,9 @@ export class SharedQueries implements QueryFeed {
     if (due.length === 0) return this.#stopIfUnused();
     this.#isEvaluating = true;
     this.#isBehind = false;
-    const { obstacle, tookMs } = await this.#evaluateAll(due);
+    const beganMs = this.clock.now();
+    const obstacle = await this.#evaluateAll(due);
+    const tookMs = this.clock.now() - beganMs;
     this.#isEvaluating = false;
     if (obstacle !== undefined) return this.#retry(obstacle);
     this.#failures = 0;
@@ -115,22 +108,15 @@ export class SharedQueries implements QueryFeed {
     this.#stopIfUnused();
   }
 
-  async #evaluateAll(due: readonly SharedQuery[]): Promise<RoundResult> {
-    const { clock } = this;
-    let tookMs = 0;
-    let sliceMs = clock.now();
+  /** Returns the transient error that has ended the round, if one has. */
+  async #evaluateAll(due: readonly SharedQuery[]): Promise<Error | undefined> {
     let obstacle: Error | undefined;
     for (let at = 0; at < due.length && obstacle === undefined; at += GROUP_SIZE) {
-      if (clock.now() - sliceMs > SLICE_MS) {
-        tookMs += clock.now() - sliceMs;
-        await nextTurn(clock);
-        sliceMs = clock.now();
-      }
       const options = { consistency: this.#changes.consistency() };
       const group = due.slice(at, at + GROUP_SIZE).map((each) => this.#evaluate(each, options));
       obstacle = (await Promise.all(group)).find((error) => error !== undefined);
     }
-    return { obstacle, tookMs: tookMs + clock.now() - sliceMs };
+    return obstacle;
   }
 
   async #evaluate(shared: SharedQuery, options: ReadOptions): Promise<Error | undefined> {

@@ -1,6 +1,5 @@
 // Lists the backups and log files in a folder of scheduled backups, and picks those of one cluster.
 import {
-  inSlices,
   type NamedBackup,
   type NamedLog,
   parseBackupName,
@@ -9,7 +8,7 @@ import {
 } from '../../backups/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import type { LatestPurge } from '../../formats/index.ts';
-import { systemClock } from '../../host/index.ts';
+import { inSlices, systemClock } from '../../host/index.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import { isRecreated } from '../recreated-clusters.ts';
 import { type ArchivedBackup, openBackup, readLogFile } from './archive-files.ts';

@@ -17,8 +17,8 @@
 import type { Clock, SnapshotSink, SnapshotStore, StoredSnapshot } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { ContentReader } from '../../formats/index.ts';
+import { paced } from '../../host/index.ts';
 import type { SnapshotHead } from '../../raft/index.ts';
-import { paced } from './paced.ts';
 
 export interface IncomingParts {
   readonly store: SnapshotStore;

@@ -52,7 +52,7 @@ const START_MS = 1_700_000_000_000;
 const ENTRY_MS = 100;
 /** By how much the time of day is behind log time. It goes back and forth. */
 const behindMs = (index: number) => (1 + (index % 3)) * 3_600_000;
-const MOST_BEHIND_MS = 3 * 3_600_000;
+const MAX_BEHIND_MS = 3 * 3_600_000;
 /** More than a day, so that the hours of two members differ, too. */
 const APART_MS = 90_000_000;
 /** The steps of one entry take the indexes after its own, and must not shift those of the next. */
@@ -197,7 +197,7 @@ export class DrivenMachine implements AppliedPosition {
   /** A log time at which the machine needs a tick, whatever the time of day is then. */
   deadlineMs(): number | undefined {
     const { machine } = this;
-    if (isTransactionalMachine(machine)) return machine.nextDeadlineMs(-MOST_BEHIND_MS);
+    if (isTransactionalMachine(machine)) return machine.nextDeadlineMs(-MAX_BEHIND_MS);
     return machine.nextDeadlineMs?.();
   }
 

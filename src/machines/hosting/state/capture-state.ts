@@ -1,5 +1,6 @@
 // Encodes the state of a custom machine, and lets the event loop run between slices.
 import type { Clock } from '../../../contracts/index.ts';
+import { inBackground } from '../../../host/index.ts';
 import { messageOf } from '../../../lib/error-helpers.ts';
 import type {
   AnyDefinedMachine,
@@ -8,7 +9,6 @@ import type {
   CaptureSteps,
   TransactionalMachine,
 } from '../../index.ts';
-import { inBackground } from '../core/background-steps.ts';
 
 /** The machine from `create`, with the optional methods that a host may have added. */
 export type Instance = TransactionalMachine &

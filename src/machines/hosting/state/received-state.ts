@@ -1,7 +1,7 @@
 // The state that a repair brings, chunk by chunk. Timers and each `LargeMap` are decoded as they
 // arrive, so the commands after the last chunk wait only for the plain part of the state.
 import type { Clock, SnapshotMeta } from '../../../contracts/index.ts';
-import { nextTurn } from '../../../host/index.ts';
+import { nextTurn, withPauses } from '../../../host/index.ts';
 import type { SnapshotLoader } from '../../index.ts';
 import type { Instance } from './capture-state.ts';
 
@@ -22,7 +22,7 @@ export class ReceivedState {
     clock: Pick<Clock, 'soon'>,
   ): Promise<void> {
     await machine.restore(
-      paced(chunks, () => nextTurn(clock)),
+      withPauses(chunks, () => nextTurn(clock)),
       meta,
     );
   }
@@ -42,7 +42,7 @@ export class ReceivedState {
   /** Replaces the machine's state. `pause` is awaited between chunks. */
   async restore(pause: () => Promise<void>): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure.cause;
-    const chunks = paced(this.#queued, pause);
+    const chunks = withPauses(this.#queued, pause);
     this.#queued = [];
     await this.#machine.load(this.#loader, chunks);
   }
@@ -58,16 +58,5 @@ export class ReceivedState {
       this.#failure ??= { cause };
     }
     if (this.#queued.length > 0) this.#clock.soon(() => this.#decodeNext());
-  }
-}
-
-async function* paced(
-  chunks: Iterable<Uint8Array>,
-  pause: () => Promise<void>,
-): AsyncGenerator<Uint8Array, void, undefined> {
-  let count = 0;
-  for (const chunk of chunks) {
-    if (count++ > 0) await pause();
-    yield chunk;
   }
 }

@@ -2,9 +2,9 @@
 // their indexes ahead, and reports what cannot be added. `due-timers.ts` proposes the call in which
 // the leader logs them. For any machine, it also warns once of how `state` differs from the data.
 
+import { inBackground } from '../../../host/index.ts';
 import type { BlockedAddition } from '../../abilities/index.ts';
 import type { Additions } from '../../index.ts';
-import { inBackground } from '../core/background-steps.ts';
 import type { DefinedPart } from '../core/defined-part.ts';
 import { NEVER, type SupervisionDeps } from './dependencies.ts';
 import type { PeerVersions } from './peer-versions.ts';

@@ -4,6 +4,7 @@
 // that `migrate` does not read (`releases/outlines`).
 import type { ApplyContext } from '../../../contracts/index.ts';
 import { CoxswainError } from '../../../errors.ts';
+import { inBackground } from '../../../host/index.ts';
 import { messageOf } from '../../../lib/error-helpers.ts';
 import {
   largeTablesOf,
@@ -13,7 +14,6 @@ import {
   type StateOutline,
   type TransactionalMachine,
 } from '../../index.ts';
-import { inBackground } from '../core/background-steps.ts';
 import type { VersionOutline } from '../core/commands.ts';
 import type { DefinedPart } from '../core/defined-part.ts';
 import { IndexBuilds } from '../core/index-builds.ts';

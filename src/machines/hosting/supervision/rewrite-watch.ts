@@ -1,6 +1,6 @@
 // This member's part in storing the defaults of machines. It looks for the rows that lack
 // them, tells each rewrite of a full quota, and paces the attempts at a refused row.
-import { inBackground } from '../core/background-steps.ts';
+import { inBackground } from '../../../host/index.ts';
 import type { DefinedPart } from '../core/defined-part.ts';
 import type { SupervisionDeps } from './dependencies.ts';
 

@@ -15,11 +15,10 @@
 // the comparison in step 2, the leader then checks the digest of the rest.
 
 import { chooseSource } from '../../../cluster/rules/index.ts';
-import { pause } from '../../../host/index.ts';
+import { inBackground, pause } from '../../../host/index.ts';
 import { KV_SINCE } from '../../../kv/internal.ts';
 import { messageOf } from '../../../lib/error-helpers.ts';
 import type { NodeStatus } from '../../../node/index.ts';
-import { inBackground } from '../core/background-steps.ts';
 import type { DefinedPart } from '../core/defined-part.ts';
 import { MachineContext } from '../core/machine-context.ts';
 import type { SupervisedMachine } from '../core/supervised-machine.ts';

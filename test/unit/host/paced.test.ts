@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { paced } from '../../../../src/node/machine/paced.ts';
+import { paced } from '../../../src/host/index.ts';
 
 const MIB = 1024 * 1024;
 
