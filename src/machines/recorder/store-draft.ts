@@ -33,7 +33,8 @@ export class StoreDraft implements TableDraft, UsedStore {
   readonly #changes: RowChange[] = [];
   /** The indexes before the first call of `addIndex` or `dropIndex`. */
   #oldIndexes: readonly IndexDefinition[] | undefined;
-  #hasOwnIndex = false;
+  /** True once an index was handed out. An open range reads its index directly. */
+  #isIndexInUse = false;
 
   constructor(access: StateAccess, field: string | null, store: EntryStore) {
     this.#access = access;
@@ -54,9 +55,10 @@ export class StoreDraft implements TableDraft, UsedStore {
     return this.#flushed.digest;
   }
 
+  /** The waiting writes are not in these indexes, so read an index through `indexToRead`. */
   get indexes(): MapIndexes | undefined {
     this.#access.checkOpen(this.#field);
-    return this.#store.indexes && this.#flushed.indexes;
+    return this.#store.indexes;
   }
 
   find(source: Buffer, start: number): EntryPlace | undefined {
@@ -78,7 +80,7 @@ export class StoreDraft implements TableDraft, UsedStore {
     for (const name of this.#access.shape?.indexes.pendingUnique(this.#field) ?? NO_NAMES) {
       this.#declaredIndex(name)?.checkChange(source, start, this.#store.find(source, start));
     }
-    if (indexes !== undefined) this.#checkStored(indexes, source, start);
+    if (indexes?.hasUnique === true) this.#checkStored(indexes, source, start);
     const entry = copyEntry(source, start);
     if (this.#defaults?.isStoredIn(this.#store) === false)
       this.#checkLacking(this.#defaults, entry);
@@ -139,15 +141,16 @@ export class StoreDraft implements TableDraft, UsedStore {
   }
 
   #declaredIndex(name: string | null): MapIndex | undefined {
-    const own = this.#access.shape?.indexes.own(this.#field, name, this.#flushed);
+    const store = this.#flushed;
+    const own = this.#access.shape?.indexes.own(this.#field, name, store);
     if (own instanceof Error) return void this.#access.miss(own);
-    this.#hasOwnIndex ||= own !== undefined;
-    return own ?? this.indexes?.find(name);
+    this.#isIndexInUse = true;
+    return own ?? store.indexes?.find(name);
   }
 
   /** A unique index that this build no longer declares must not be broken, nor refuse a write. */
   #checkStored(indexes: MapIndexes, source: Buffer, start: number): void {
-    const place = this.#store.find(source, start);
+    const place = this.#flushed.find(source, start);
     try {
       indexes.check(source, start, place?.page.sequenceAt(place.slot));
     } catch (error) {
@@ -164,7 +167,7 @@ export class StoreDraft implements TableDraft, UsedStore {
     const pending = this.#access.shape?.indexes.pendingUnique(this.#field) ?? NO_NAMES;
     const check = (index: MapIndex | undefined) =>
       this.#access.miss(index && defaults.unchecked(index, entry, this.#store.find(entry, 0)));
-    for (const name of stored) check(this.indexes?.find(name));
+    for (const name of stored) check(this.#flushed.indexes?.find(name));
     for (const name of pending) check(this.#declaredIndex(name));
   }
 
@@ -191,8 +194,8 @@ export class StoreDraft implements TableDraft, UsedStore {
     access.beginWrite(this.#field);
     this.#changes.push(change);
     access.journal.write(this.#store, change);
-    // An open range reads its index directly.
-    if (this.#store.indexes !== undefined || this.#hasOwnIndex) access.journal.flush();
+    // The deferred build of a unique index must not find a duplicate that the step has removed.
+    if (this.#isIndexInUse || this.#store.indexes?.hasUnique === true) access.journal.flush();
     access.endWrite();
   }
 

@@ -2,7 +2,7 @@
 //
 // An overlay would need a second implementation of unique indexes, ranges and cursors. So a
 // LargeMap is changed in place, and the journal undoes that. A write waits until something could
-// read it, so most writes to a map without indexes are never made and never undone.
+// read it, so most writes to a map without a unique index are never made and never undone.
 import { CoxswainError } from '../../errors.ts';
 import type { EntryStore } from '../values/large-map/entry-store.ts';
 import { hashOfKey } from '../values/large-map/sequence-index.ts';

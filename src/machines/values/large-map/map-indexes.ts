@@ -31,6 +31,10 @@ export class MapIndexes {
     return this.#all.length === 0;
   }
 
+  get hasUnique(): boolean {
+    return this.#all.some(({ isUnique }) => isUnique);
+  }
+
   /** Two words for the definitions, or none. */
   get digest(): readonly number[] {
     if (this.isEmpty) return [];

@@ -146,6 +146,52 @@ test('names that share a place in the cache of the decoder stay apart', () => {
   }
 });
 
+describe('a write to a LargeMap with indexes', () => {
+  const INDEXED = { sorted: true, indexes: { n: 'n' } };
+  const keysIn = (range) => Array.from(range, ([key]: Untyped) => key);
+
+  test('is neither made nor undone if nothing reads it', () => {
+    const state = tracked(9, INDEXED);
+    const set = vi.spyOn(storeOf(state.large), 'set');
+    const { bytes } = record(state, ({ large }) => large.set('a', { n: 1 }).set('b', { n: 1 }));
+    expect(set).not.toHaveBeenCalled();
+    applyRows(state, bytes);
+    expect(keysIn(state.large.range({ index: 'n', equals: 1 }))).toEqual(['a', 'b', 'k1']);
+  });
+
+  test('is in a later range, also in the next command of the turn', () => {
+    const pending = new PendingState(tracked(3, INDEXED));
+    const seen: unknown[] = [];
+    const look = (large) => seen.push(keysIn(large.range({ index: 'n', equals: 1 })));
+    pending.record(({ large }: Untyped) => look(large.set('a', { n: 1 })), room);
+    pending.record(({ large }: Untyped) => large.set('b', { n: 1 }).delete('k1'), room);
+    pending.record(({ large }: Untyped) => look(large), room);
+    expect(seen).toEqual([
+      ['a', 'k1'],
+      ['a', 'b'],
+    ]);
+  });
+
+  test('is seen by a range that is already open', () => {
+    const seen: string[] = [];
+    record(tracked(4, INDEXED), ({ large }) => {
+      for (const [key] of large.range()) {
+        if (seen.push(key) === 1) large.set('k11', { n: 7 }).delete('k2');
+      }
+    });
+    expect(seen).toEqual(['k0', 'k1', 'k11', 'k3']);
+  });
+
+  test('counts for a unique index at once, also in the next command of the turn', () => {
+    const pending = new PendingState(tracked(3, { indexes: { n: UNIQUE } }));
+    const run = (command) => pending.record(({ large }: Untyped) => command(large), room);
+    expect(() => run((large) => large.set('a', { n: 7 }).set('b', { n: 7 }))).toThrow(/is unique/);
+    run((large) => large.set('a', { n: 7 }).delete('k1'));
+    expect(() => run((large) => large.set('b', { n: 7 }))).toThrow(/is unique/);
+    expect(run((large) => large.set('b', { n: 1 }))).toBeDefined();
+  });
+});
+
 describe('the undo of a LargeMap', () => {
   test('puts back deletions that have emptied and merged many pages', () => {
     const state = tracked(5000, { indexes: { n: 'n' } });
@@ -153,7 +199,8 @@ describe('the undo of a LargeMap', () => {
     const before = exactly(state);
     record(state, ({ large }) => {
       for (let n = 0; n < 4500; n++) large.delete(`k${(n * 7919) % 5000}`);
-      large.set('k1', { n: -2 }).set('new', { n: -3 });
+      // A write is made only when something reads it.
+      large.set('k1', { n: -2 }).set('new', { n: -3 }).get('new');
     });
     expect(exactly(state)).toBe(before);
   });
@@ -210,7 +257,7 @@ describe('the undo of a LargeMap', () => {
       throw new RangeError('Array buffer allocation failed');
     });
     const pending = new PendingState(state);
-    const command = ({ large }: Untyped) => expect(() => large.set('k1', {})).toThrow();
+    const command = ({ large }: Untyped) => expect(() => large.set('k1', {}).get('k1')).toThrow();
     expect(() => pending.record(command, room)).toThrow(StateDamaged);
     expect(() => pending.record(() => undefined, room)).toThrow(/allocation failed/);
     expect(() => pending.drop()).toThrow(StateDamaged);
