@@ -134,6 +134,11 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
    * a message. It runs again only if it throws, or if its consumer loses its lease.
    *
    * Throws ERR_INVALID_OPTION or ERR_CLOSED.
+   *
+   * A consumer can lose its lease, which aborts its handlers, if its process is blocked or cut off
+   * for 65 % of `leaseMs`. A result may take 512 KiB, and must fit into `limits.maxCommandBytes`
+   * together with the changes of `done`. A handler may call `stop()` or `close()`, but must not
+   * await them, because they wait for the handler.
    */
   consume<N extends keyof M & string, K extends keyof MessagesOf<M[N]> & string>(
     machine: N,
@@ -156,6 +161,10 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
    * Throws ERR_INVALID_OPTION. The iteration rejects like a query, and with ERR_QUEUE_FULL if the
    * member has 16 open scans. Once it has begun, it rejects with ERR_SCAN_ENDED if its view is
    * lost, and never goes on in another one.
+   *
+   * The view is also lost if the loop asks for no entry for 50 to 60 s, or takes over an hour.
+   * Until a page of the map is read, the member keeps its old bytes, which the quota does not
+   * count.
    */
   scan<N extends keyof M & string, F extends ScannedField<StateOfMachine<M[N]>>>(
     machine: N,
@@ -179,6 +188,13 @@ export interface Cluster<M extends OwnMachines = Record<never, never>> extends A
    * planned time. The run is recorded once, together with the writes that `work` returns.
    *
    * Throws ERR_INVALID_OPTION or ERR_CLOSED.
+   *
+   * A failed run is retried after 1, 2, 4 and 8 s. In an expression with six fields, the first is
+   * for seconds. When daylight saving time begins or ends, a time of day runs once, whereas a job
+   * with `*` or a step skips the missing hour, and runs through the repeated one. If a clock that
+   * was ahead is set back, the job pauses until that time.
+   *
+   * `work` must pass on its `condition` itself, and must not call `release()`, which fails the run.
    */
   every(name: string, schedule: string | number, work: JobWork, options?: EveryOptions): JobHandle;
 

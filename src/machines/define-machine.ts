@@ -96,6 +96,10 @@ type ExpectedVerdict<C, O> = unknown extends O
  * await cluster.close();
  * ```
  *
+ * Only the caller parses an input whose schema is asynchronous, so change such a schema with
+ * `since`. An input of over 1,000 values is checked only up to its first wrong value. A value may
+ * have 500 levels. `Object.freeze`, and memory that typed arrays share, are not stored.
+ *
  * @category Main API
  */
 export function defineMachine<

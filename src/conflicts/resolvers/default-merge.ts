@@ -33,6 +33,13 @@ const RULES = Symbol.for('coxswain.defaultMerge');
  * The default resolver, with options. It merges JSON objects field by field, and needs no common
  * ancestor for that. Of other values, the later one wins. Inside `chain` or `route` it has no
  * per-field versions, and merges only if there is a common ancestor.
+ *
+ * A merged list has the order of the earlier version, followed by the additions of the later one. A
+ * merge expires at the later of two deadlines, and not at all if only one side has a TTL.
+ *
+ * Per-field versions are truncated if the key's history was pruned, after 1,000 unsent versions, or
+ * if they need over 8 KiB. Without an exact ancestor, the merge then keeps a doubtful field, and
+ * lists it in `guesses`. Whoever copies versions between sites must keep all their labels.
  */
 export function defaultMerge<V>(options: DefaultMergeOptions = {}): DeterministicResolver<V> {
   checkOptions('defaultMerge', options, { arrays: ARRAYS_BY_PATH });

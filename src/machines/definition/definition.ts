@@ -129,6 +129,9 @@ export interface GivenContext<
    * Throws ERR_INVALID_OPTION for a name that `outbox` lacks or an id that another message has,
    * ERR_COMMAND_ENCODING for an input that cannot be saved, and ERR_COMMAND_TOO_LARGE for one that
    * takes more than 2 MiB.
+   *
+   * A `key` has up to 4,096 characters, and an `id` up to 255 visible ASCII characters. While a
+   * message with that `id` is in the outbox, an equal message is not added again.
    */
   readonly enqueue: E;
 }
@@ -217,6 +220,10 @@ export interface MachineDefinition<S, C, Q> {
   /**
    * The values of fields that stored rows lack, for each `Map` or `LargeMap`. Functions see them at
    * once, and the leader stores them in the background. It needs no version.
+   *
+   * A default is a constant for a top-level field of a row. A field that holds `null` or
+   * `undefined` keeps that value. Scans and exports show the field only once it is stored. A new
+   * version waits for that, and so do some writes under a unique index on the field.
    */
   readonly defaults?: RowDefaults<NoInfer<S>> | undefined;
   /** Like `constraints`, but each function gets all the rows that a step has changed. */
@@ -239,6 +246,8 @@ export interface MachineDefinition<S, C, Q> {
   /**
    * How long the result of a call with an `idempotencyKey` is kept, in ms. A change applies to
    * later calls, and needs no version. Default: that of `previous`, or a day.
+   *
+   * A record takes about 250 bytes and its result. A full machine drops no record early.
    */
   readonly idempotencyTtlMs?: number | undefined;
   /** The newest version that this code supports. Default: the one after `previous`, or 1. */
@@ -249,6 +258,10 @@ export interface MachineDefinition<S, C, Q> {
    * Brings the state from version `from` to the next one, at the same entry on all members. It
    * changes the state in place or returns a new one. `openCluster` first tries it on a copy, and
    * keeps the earlier version active if it throws there.
+   *
+   * A table of 256 rows or more is first passed as a placeholder. If the function needs its rows,
+   * the function runs again with a copy. A changed constraint also causes a copy of its table. A
+   * function that reads eight or more large tables gets a copy of the whole state.
    */
   readonly migrate?: MachineFunction<NoInfer<S>, number, Migrated<S>> | undefined;
 }
@@ -334,6 +347,10 @@ export type CommandCalls<C> = { readonly [N in keyof C]: CallOf<C[N], CommandOpt
  * is linearizable, and `timeoutMs` limits only the wait for that. A slow reader gets the latest
  * result. The watch outlasts elections and outages, and ends with `signal`, `break` or the cluster.
  * If the query throws, the watch fails with that error.
+ *
+ * Results are compared by their encoding. Under steady changes, a member evaluates at most every 5
+ * ms, and spends about a fifth of its time on a machine's live queries. A worker may have 10,000
+ * different watches, and a further one fails with ERR_QUEUE_FULL.
  *
  * @category Defined machines
  */

@@ -10,6 +10,9 @@ import { constraintIn } from './violation-error.ts';
  * and `code`. The command has changed nothing. Failures of the cluster, such as timeouts, are
  * `CoxswainError`s instead.
  *
+ * A refusal by coxswain itself within a command, such as a duplicate in a unique index, is a
+ * `MachineError` too. Its `name` is `CoxswainError`, but it is no instance of that class.
+ *
  * @category Defined machines
  */
 export class MachineError extends Error {

@@ -29,7 +29,7 @@ export interface NodeRegistration {
   readonly zone?: string | undefined;
   readonly version?: string | undefined;
   readonly role?: string | undefined;
-  /** Anything else that clients should know: up to 64 strings. */
+  /** Anything else that clients should know: up to 64 strings of 1,024 characters. */
   readonly metadata?: Readonly<Record<string, string>> | undefined;
 }
 

@@ -7,6 +7,13 @@ import type { KvClient, LockCondition } from '../../../kv/index.ts';
  * are JSON, or a client from `Cluster.keys`, whose schema, codec and author then apply. It can be
  * used only until the function of the transaction has returned.
  *
+ * A transaction that writes can write 1,024 keys, and read or delete 1,024, within
+ * `limits.maxCommandBytes`. A call beyond those limits throws at once. The function can also run
+ * again without a conflict, if its revision is compacted or the cluster is restored.
+ *
+ * Conflicting transactions take turns of at most two seconds, so a slower function can starve on a
+ * busy key. Ordinary writes take no turns.
+ *
  * @category Main API
  */
 export interface KeyTransaction {

@@ -62,6 +62,10 @@ let adopted: EntryStore | undefined;
  * With `sorted` or `indexes`, `range` reads entries in order. An index is named after a field of
  * `V`, unless `I` has the names of the indexes, or their declarations.
  *
+ * An entry takes its key, its value with the names of its fields, and about 50 bytes. Each index
+ * holds another copy of the key and of its fields. Prefer declaring an index in `state` to
+ * `addIndex`: above 4,096 entries, the machine's calls wait while such an index is built.
+ *
  * @category Defined machines
  */
 export class LargeMap<V, I extends DeclaredIndexes = never> implements Iterable<[string, V]> {
@@ -264,6 +268,10 @@ export class LargeMap<V, I extends DeclaredIndexes = never> implements Iterable<
    * users.set('ann', { age: 41 }).set('bob', { age: 17 });
    * console.log([...users.range({ index: 'age', gte: 18 })]); // [ [ 'ann', { age: 41 } ] ]
    * ```
+   *
+   * The order is `false`, `true`, numbers, bigints, dates, strings. Strings compare as with `<`, in
+   * every locale. A loop may change or delete its current entry. If an entry's key and indexed
+   * fields exceed 2 KiB, its cursor is abridged, and a later page may repeat entries.
    */
   range<W, J extends DeclaredIndexes = I, const O = unknown>(
     this: LargeMap<W, J>,
