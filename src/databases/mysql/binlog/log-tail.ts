@@ -1,5 +1,8 @@
 // Follows the binary log over a connection of its own, and lets its caller wait for a position.
-import type { Clock } from '../../../contracts/index.ts';
+//
+// While nobody waits, the log is read in bursts. Waking this process for each commit would take
+// more CPU time than decoding, and slow down an application on the same host.
+import type { Cancel, Clock } from '../../../contracts/index.ts';
 import { Wakeup } from '../../../host/index.ts';
 import type { BinlogPosition, LogPlace } from './log-server.ts';
 import { LogTransactions } from './log-transactions.ts';
@@ -21,6 +24,9 @@ export interface LogTailParts {
 }
 
 const TWO_SERVERS = 'the server was restarted, or the pool and the binary log reach two servers';
+const BURST_MS = 5;
+/** The server drops a reader that takes nothing for `net_write_timeout`, which is at least 1 s. */
+const REST_MS = 200;
 const SILENCE_MS = 15_000;
 /** The heartbeats within that time have fewer bytes. */
 const MAX_HEARTBEAT_BYTES = 1024;
@@ -33,6 +39,9 @@ export class BinlogTail {
   /** The positions for which calls of `reach` wait. */
   readonly #wanted = new Map<Wakeup, BinlogPosition>();
   #failure: Error | undefined;
+  /** When the present burst ends. */
+  #restAtMs = 0;
+  #cancelRest: Cancel | undefined;
 
   constructor({ clock, instance, options, Reader, start, tables, watched }: LogTailParts) {
     const byName = new Map(tables.map((table) => [table.name, table]));
@@ -52,7 +61,9 @@ export class BinlogTail {
       },
       onEvent: (event) => {
         if (this.#failure !== undefined) return;
-        transactions.add(event, clock.now());
+        const nowMs = clock.now();
+        transactions.add(event, nowMs);
+        if (this.#wanted.size === 0 && nowMs >= this.#restAtMs) this.#rest();
         for (const [{ wake }, position] of this.#wanted) {
           if (transactions.reached >= position) wake();
         }
@@ -62,8 +73,21 @@ export class BinlogTail {
     });
   }
 
+  #rest(): void {
+    this.#restAtMs = Number.POSITIVE_INFINITY;
+    this.#connection.pause();
+    this.#cancelRest = this.#clock.after(REST_MS, () => this.#beginBurst());
+  }
+
+  #beginBurst(): void {
+    this.#cancelRest?.();
+    this.#restAtMs = this.#clock.now() + BURST_MS;
+    this.#connection.resume();
+  }
+
   #end(error: Error): void {
     this.#failure ??= error;
+    this.#cancelRest?.();
     for (const { wake } of this.#wanted.keys()) wake();
   }
 
@@ -85,6 +109,7 @@ export class BinlogTail {
       if (now[1] - heardMs >= SILENCE_MS) throw new Error('the binary log has gone silent');
       const arrival = new Wakeup(this.#clock);
       this.#wanted.set(arrival, position);
+      this.#beginBurst();
       await arrival.pause(SILENCE_MS, signal);
       this.#wanted.delete(arrival);
     }

@@ -1,6 +1,7 @@
 // Connects to the binary log with the package `@vlasky/zongji`. This file relies on internals of
 // that package, so its version is pinned.
 import { randomInt } from 'node:crypto';
+import type { Socket } from 'node:net';
 import { INSTANCE, type LogPlace } from './log-server.ts';
 
 export const READER_PACKAGE = '@vlasky/zongji@0.9.0';
@@ -45,7 +46,7 @@ export interface LogEvent {
 }
 
 interface DriverConnection {
-  readonly stream: { readonly bytesRead?: number; destroy(): void };
+  readonly stream: Pick<Socket, 'bytesRead' | 'destroy' | 'pause' | 'resume'>;
   query(text: string, done: (error: Error | null, rows: readonly LoggedRow[]) => void): void;
   destroy(): void;
 }
@@ -95,6 +96,9 @@ export interface LogRequest {
 export interface LogConnection {
   /** It also grows with the events that are left out. */
   bytesRead(): number;
+  /** Stops reading from the socket. Events that have been read may still follow. */
+  pause(): void;
+  resume(): void;
   close(): void;
 }
 
@@ -170,6 +174,8 @@ export function connectToLog(Reader: ReaderClass, request: LogRequest): LogConne
   );
   return {
     bytesRead: () => connection?.stream.bytesRead ?? 0,
+    pause: () => connection?.stream.pause(),
+    resume: () => connection?.stream.resume(),
     close: () => {
       destroy(reader.ctrlConnection);
       reader.stop();
