@@ -364,6 +364,29 @@ describe.skipIf(mariadb === undefined)('the binary log', () => {
     }
   });
 
+  test('refuses the triggers of a target while it cannot see those of the source', async () => {
+    const [target, user] = [await openLogged(mariadb), db.name.slice(-20)];
+    const account = `${user}@'127.0.0.1'`;
+    const schema = `create table items (id int primary key, n int);
+      create trigger doubling before insert on items for each row set new.n = 2 * new.n`;
+    await target.run(schema);
+    await db.run(`${schema}; create user ${account}; grant select on ${db.name}.* to ${account};
+      grant replication slave, replication client, process on *.* to ${account}`);
+    const start = async () => {
+      const ends = { from: fromMysql2(db.openPool({ user })), to: fromMysql2(target.pool) };
+      await (await syncTables({ ...ends, tables: ['items'] })).close();
+    };
+    try {
+      await expect(start()).rejects.toThrow(/trigger doubling .* may repeat work/);
+      await db.run(`grant trigger on ${db.name}.* to ${account}`);
+      await expect(start()).rejects.toThrow(/trigger doubling .* would repeat work/);
+      await db.run('drop trigger doubling');
+      await start();
+    } finally {
+      await db.run(`drop user ${account}`).finally(() => target.close());
+    }
+  });
+
   test('lets other tables pass a locked one, whose changes survive a restart', async () => {
     await db.run(`${ITEMS}; create table other (id int primary key)`);
     const target = await db.start(['items', 'other']);

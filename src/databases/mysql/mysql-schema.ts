@@ -22,7 +22,7 @@ import {
   readMysqlColumn,
 } from './mysql-catalog.ts';
 import { groupBy, readMysqlDesign, readMysqlZone } from './mysql-design.ts';
-import { queryIfAllowed } from './mysql-server.ts';
+import { queryIfAllowed, readTriggerAccess } from './mysql-server.ts';
 
 export interface MysqlLimits {
   readonly isMariadb: boolean;
@@ -192,10 +192,12 @@ export function mysqlInspector(database: SqlDatabase): SourceInspector {
     readCatalog: (names, signal) =>
       withConnection(database, signal, async (connection) => {
         const tables = new Map<string, NativeTable>();
+        const seesTriggers = await readTriggerAccess(connection);
         for (const [at, table] of (await readMysqlTables(connection, label, names)).entries()) {
           if (table === undefined) continue;
           const columns = new Map(table.columns.map(({ name, native }) => [name, native]));
-          tables.set(names[at] ?? '', { ...table, path: [table.id], columns });
+          const hidesTriggers = table.triggers.length === 0 && !seesTriggers(table.id);
+          tables.set(names[at] ?? '', { ...table, path: [table.id], columns, hidesTriggers });
         }
         const rows = await queryIfAllowed(
           connection,

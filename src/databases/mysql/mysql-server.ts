@@ -42,6 +42,20 @@ export async function readAccount(connection: SqlConnection): Promise<string> {
   return `${quoteMysqlName(account.slice(0, at))}@${quoteMysqlName(account.slice(at + 1))}`;
 }
 
+const MAY_TRIGGER = /^GRANT [^`]*\b(?:TRIGGER|ALL PRIVILEGES)\b[^`]* ON (.+?) TO /;
+
+/** Returns a test of whether this account sees a table's triggers. In doubt, it says no. */
+export async function readTriggerAccess(
+  connection: SqlConnection,
+): Promise<(table: string) => boolean> {
+  const schema = quoteMysqlName((await readServer(connection)).schema);
+  const objects = (await connection.query('show grants')).rows.map(([grant]) =>
+    MAY_TRIGGER.exec(String(grant))?.[1]?.replaceAll('\\_', '_'),
+  );
+  return (table) =>
+    ['*.*', `${schema}.*`, `${schema}.${quoteMysqlName(table)}`].some((it) => objects.includes(it));
+}
+
 /** MySQL then refuses a statement that writes tables with and without transactions. */
 export async function enforcesGtids(connection: SqlConnection): Promise<boolean> {
   const names = "('log_bin', 'enforce_gtid_consistency')";

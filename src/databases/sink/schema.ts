@@ -68,6 +68,8 @@ export interface NativeColumn {
 }
 
 export interface NativeTable extends TableRules {
+  /** True if the table may have triggers that the stream's account cannot see. */
+  readonly hidesTriggers?: boolean;
   /** The name without quotes, and the schema if the dialect has schemas. */
   readonly path: readonly [table: string, schema?: string];
   readonly columns: ReadonlyMap<string, NativeColumn>;

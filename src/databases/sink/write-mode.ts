@@ -94,6 +94,9 @@ export function objectToMode(
     const problem = 'the stream wrote as a replica, and this role can only write as the origin';
     objections.push(`${problem}; pass writeAs: 'origin', or ${replicaRemedy}`);
   }
+  if (wanted === undefined && stored === undefined) {
+    objections.push(...tables.flatMap((table) => checkHiddenTriggers(table, mode)));
+  }
   if (mode === 'replica' && wanted === undefined) {
     for (const table of tables) {
       const skipped = ownTriggers(table).filter(({ runsAs }) => !runsAs.includes(mode));
@@ -104,6 +107,17 @@ export function objectToMode(
     }
   }
   return objections.map((objection) => `${database}: ${objection}`);
+}
+
+/** Without a look at the source's triggers, a copy of one would pass for the target's own. */
+function checkHiddenTriggers(table: TargetTable, mode: WriteMode): readonly string[] {
+  const triggers = table.from.native?.hidesTriggers ? runningTriggers(table, mode) : [];
+  return triggers.map(({ name, remedy }) => {
+    const problem = `trigger ${name} on ${table.sql} may repeat work that the source has done`;
+    const grant = "let the source's account see its triggers with the privilege trigger";
+    const own = "pass writeAs: 'origin' if only the target has that trigger";
+    return `${problem}; ${grant}, or ${own}, or run this in the target: ${remedy}`;
+  });
 }
 
 function checkTriggers(

@@ -20,6 +20,9 @@ export function findCause(world: World, message: string): Side | undefined {
   const runsTriggers =
     plan.to !== 'postgres' || world.has('plain target role') || has('target trigger');
   if (runsTriggers && /\b(stamp|audit)_\d/.test(message)) return 'target';
+  // The account for the binary log sees no triggers, so any of the target's may be a copy.
+  const isBlind = world.readsLog && world.has('plain source role');
+  if (isBlind && /\b(stamp|audit|arrival)_\d+ on \S.* may repeat/s.test(message)) return 'target';
   const loose = tables.filter(({ traits }) => traits.includes('loose key'));
   return loose.some(({ name }) => message.includes(name)) ? 'target' : undefined;
 }
