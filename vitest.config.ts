@@ -64,15 +64,19 @@ const PROJECTS = {
   },
   alone: { include: ALONE, exclude: NOT_QUICK },
   // npm run test:slow
-  databases: { ...SHARED, ...SERVERS, include: [DATABASES], exclude: [...NOT_QUICK, ...ALONE] },
-  slow: { ...SHARED, ...SERVERS, include: [named('slow')], exclude: [named('alone.slow')] },
+  slow: {
+    ...SHARED,
+    ...SERVERS,
+    include: [named('slow'), DATABASES],
+    exclude: [...ALONE, ...['alone.slow', 'e2e', 'long'].map(named)],
+  },
   'slow-alone': { include: [named('alone.slow')] },
   'two-copies': { ...SHARED, include: [SECOND_COPY, ...VERSIONED_RULES] },
   // npm run test:e2e
   e2e: { ...LONG, execArgv: SHORT_RUNS, include: [named('e2e')] },
-  // npm run test:share, and npm run search
+  // npm run tool -- share, and npm run tool -- search
   long: { ...SEARCH, include: [named('long')] },
-  // npm run search
+  // npm run tool -- search
   random: { ...SEARCH, include: [named('random'), named('random.*')] },
 };
 

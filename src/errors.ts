@@ -10,7 +10,7 @@
  *   call of `propose` can apply the command twice; `Session.propose` applies it once.
  *
  * Each code below says what happened, and then, for each outcome, when it has that outcome and what
- * to do. docs/reference/errors.md is generated from these comments by `npm run reference`.
+ * to do. docs/reference/errors.md is generated from these comments by `npm run tool -- reference`.
  *
  * @category Main API
  */

@@ -1,4 +1,4 @@
-// Reads a file of the page in a checkout, where `npm run build:page` has written it.
+// Reads a file of the page in a checkout, where `npm run tool -- page` has written it.
 //
 // The build replaces this module with the files themselves (`tools/prepare/build-code.js`), because
 // bundlers do not carry files along, and Jest cannot load `import.meta`.

@@ -8,7 +8,7 @@ import { REPOSITORY, runSource } from '../support/gates/temp-package.ts';
 const runs = new ChaosRuns();
 const soak = (...args: string[]) => runSource(join(REPOSITORY, 'tools/soak/main.ts'), args);
 
-describe('npm run soak', { timeout: TIMEOUT_MS }, () => {
+describe('npm run tool -- soak', { timeout: TIMEOUT_MS }, () => {
   it('fences a paused holder, restores twice, and judges kept journals again', async () => {
     const { code, output } = await soak('--minutes', '0.25', '--seed', '1', '--keep');
     expect(output).toContain('1 writes of paused holders fenced');

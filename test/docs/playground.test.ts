@@ -6,14 +6,17 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readPage } from '../support/docs/pages.ts';
 
-test('docs/playground.html is up to date (npm run playground writes it anew)', async () => {
+test('docs/playground.html is up to date (npm run tool -- playground writes it anew)', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'coxswain-playground-'));
   try {
     const path = join(folder, 'playground.html');
     execFileSync('node', ['tools/page/write-playground.js', path]);
     // A difference of two long lines would say nothing.
     const isSame = readFileSync(path, 'utf8') === (await readPage('docs/playground.html'));
-    expect(isSame, 'docs/playground.html is older than its source: npm run playground').toBe(true);
+    expect(
+      isSame,
+      'docs/playground.html is older than its source: npm run tool -- playground',
+    ).toBe(true);
   } finally {
     rmSync(folder, { recursive: true });
   }

@@ -6,7 +6,7 @@ const page = readFileSync(PAGE, 'utf8');
 const outdatedBy = (text) =>
   [...drawPlots(text)].flatMap(([path, svg]) => (svg === readFileSync(path, 'utf8') ? [] : path));
 
-test('the plots show the figures of their tables (npm run plots draws them again)', () => {
+test('the plots show the figures of their tables (npm run tool -- plots draws them again)', () => {
   expect(outdatedBy(page)).toEqual([]);
 });
 

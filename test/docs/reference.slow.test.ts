@@ -7,7 +7,7 @@ import { readPage } from '../support/docs/pages.ts';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 test.each([...writeReference(root)])(
-  '%s is up to date (npm run reference writes it again)',
+  '%s is up to date (npm run tool -- reference writes it again)',
   async (path, text) => {
     expect(await readPage(path)).toBe(text);
   },

@@ -74,7 +74,8 @@ const pages = snippets.filter(({ texts }) => texts.length > 0);
 test('every guide opens with a sample', async () => {
   const guides = PAGES.filter((page) => page.startsWith('docs/guide/'));
   expect(guides).toContain('docs/guide/state-machines.md');
-  // Each of these has its samples under its headings, and `npm run hosts` or a test runs them.
+  // Each of these has its samples under its headings, and `npm run tool -- hosts` or a test runs
+  // them.
   for (const guide of guides.filter((each) => !/getting-started|platforms/.test(each))) {
     const [opening] = (await readFile(join(root, guide), 'utf8')).split('\n## ');
     expect.soft(opening, guide).toContain(/production|trouble/.test(guide) ? '```sh\n' : '```ts\n');

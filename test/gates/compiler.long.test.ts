@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { IMPORT_TABLE } from '../../tools/tidy/import-table.ts';
+import { TSC } from '../../tools/verify/checks.ts';
 import { type Files, run, writePackage } from '../support/gates/temp-package.ts';
 
 const COPIED = ['package.json', 'tsconfig.json', 'tsconfig.dev.json', 'tsconfig.pure.json'];
@@ -16,7 +17,7 @@ const CLEAN: Files = Object.fromEntries([
 
 async function compile(config: string, files: Files): Promise<readonly string[]> {
   const root = writePackage({ ...CLEAN, ...files }, COPIED);
-  const { code, output } = await run('npm', ['run', '-s', 'tsc', '--', '-p', config], root);
+  const { code, output } = await run('node', [TSC, '-p', config], root);
   const errors = [...output.matchAll(/^(\S+)\(.*?\): error (TS\d+)/gm)];
   expect(code === 0).toBe(errors.length === 0);
   return errors.map(([, path, error]) => `${path} ${error}`).sort();

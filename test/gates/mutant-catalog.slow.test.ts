@@ -43,7 +43,7 @@ describe('the catalog', () => {
 
   it('knows for each bug what caught it, and for no other name', () => {
     const catches = readCatches();
-    const advice = 'run npm run mutants -- --record --only NAME';
+    const advice = 'run npm run tool -- mutants --record --only NAME';
     expect([...catches.keys()], advice).toEqual(CATALOG.map(({ name }) => name).sort());
     const gone = [...catches].filter(([, { file }]) => file && !existsSync(join(REPOSITORY, file)));
     expect(gone, advice).toEqual([]);

@@ -225,7 +225,7 @@ describe('the command line', () => {
     expect(() => parse('--part', '1/2', '--rotate', '3')).toThrow('exclude each other');
     const tool = join(REPOSITORY, 'tools/mutants/main.ts');
     const { code, output } = await runTool('tsx', [tool, '--part', 'x'], REPOSITORY);
-    expect(output).toContain('--part is x; accepted: 1/N to N/N. npm run mutants -- ');
+    expect(output).toContain('--part is x; accepted: 1/N to N/N. npm run tool -- mutants ');
     expect(code).toBe(2);
   });
 });

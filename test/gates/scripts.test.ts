@@ -49,13 +49,11 @@ describe('CI', () => {
   });
 
   it('runs every project of vitest.config.ts for commits, except that with fresh seeds', () => {
-    const projects = read('.ci/run')
-      .match(/(?<=^ *stage npm (run )?)(?!run )\S+/gm)
-      .flatMap(listCommands)
-      .join(' ')
-      .match(/(?<=--project=)[\w-]+/g);
+    expect(read('.ci/run')).toMatch(/^ *stage npm test$/m);
+    const shares = read('.ci/run').match(/^ *stage npm run tool -- share .*/gm);
+    const projects = [...listCommands('test'), ...shares].join(' ').match(/(?<=--project=)[\w-]+/g);
     const all = config.test.projects.map(({ test }) => test.name);
     expect(new Set([...projects, 'random'])).toEqual(new Set(all));
-    expect(scripts['test:long']).toContain('--project=random');
+    expect(read('tools/search/main.ts')).toContain('--project=random');
   });
 });

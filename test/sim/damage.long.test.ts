@@ -1,4 +1,5 @@
-// A sample of `npm run damage`: copies of a member's folder, each with one damage, on a real disk.
+// A sample of `npm run tool -- damage`: copies of a member's folder, each with one damage, on a
+// real disk.
 import { expect, test } from 'vitest';
 import { damageCluster } from '../../tools/damage/damage-cluster.ts';
 import { damageFolders } from '../../tools/damage/damage-folders.ts';

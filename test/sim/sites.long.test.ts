@@ -11,7 +11,7 @@ import {
 import { simulateMerges } from '../../tools/sim/sites/simulate-merges.ts';
 import { simulateSites } from '../../tools/sim/sites/simulate-sites.ts';
 
-/** `npm run search` runs hundreds of others. */
+/** `npm run tool -- search` runs hundreds of others. */
 const SEEDS = 5;
 /**
  * In the first one, a site was put back, and only peers that had never asked it knew the lost

@@ -1,5 +1,5 @@
 // npm run check: style, types, and the tests of what has changed since the last commit, or since
-// the commit that is given. `npm run test:all` checks all files.
+// the commit that is given. `npm run verify` checks all files.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { testsFor } from './tests-for.ts';
 

@@ -1,5 +1,5 @@
-// npm run damage: damages copies of a small member's folder, one place at a time, and opens each.
-// Every damage must be noticed: no copy may return other data than was written, or less. Then
+// npm run tool -- damage: damages copies of a small member's folder, one place at a time, and opens
+// each. Every damage must be noticed: no copy may return other data than was written, or less. Then
 // it flips bits on one of three members, which must end with all data, without an operator.
 import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../sim/command.ts';
@@ -7,7 +7,7 @@ import { damageCluster } from './damage-cluster.ts';
 import { damageFolders } from './damage-folders.ts';
 import type { Scope } from './damages.ts';
 
-const usage = `npm run damage -- OPTIONS
+const usage = `npm run tool -- damage OPTIONS
   --every N     flips a bit of every Nth byte only (1)
   --from F      from that byte on (0)
   --cluster     only the flips on one of three members`;

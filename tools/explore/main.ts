@@ -1,10 +1,10 @@
-// npm run explore -- [NAME …] [--states N]: explores the named scopes of the real core, by default
-// all of them, and prints a shortest counterexample if there is one.
+// npm run tool -- explore [NAME …] [--states N]: explores the named scopes of the real core, by
+// default all of them, and prints a shortest counterexample if there is one.
 import { parseArgs } from 'node:util';
 import { explore, type ScopeName, scopes } from './index.ts';
 
 const names = Object.keys(scopes) as ScopeName[];
-const usage = `npm run explore -- [${names.join('] [')}] [--states N]`;
+const usage = `npm run tool -- explore [${names.join('] [')}] [--states N]`;
 
 class UsageError extends Error {}
 

@@ -1,5 +1,5 @@
-// npm run fuzz: tries millions of damaged frames and conversations, and then sends some to a
-// cluster, which has to go on, changed messages to sites, and changed requests to a member over
+// npm run tool -- fuzz: tries millions of damaged frames and conversations, and then sends some to
+// a cluster, which has to go on, changed messages to sites, and changed requests to a member over
 // HTTP. `usage` lists the options.
 import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../sim/command.ts';
@@ -9,7 +9,7 @@ import { disturbCluster } from './live.ts';
 import { fuzzRequests } from './requests.ts';
 import { fuzzSites } from './site-messages.ts';
 
-const usage = `npm run fuzz -- OPTIONS
+const usage = `npm run tool -- fuzz OPTIONS
   --frames N [--from F]  tries N frames (1000000), by seeds from F on (the time of day)
   --messages M           tries M messages between sites (one for every 50 frames)
   --requests R           tries R requests over HTTP (one for every 100 frames)
@@ -59,7 +59,7 @@ async function searchRequests(first: number, requests: number): Promise<boolean>
     try {
       await fuzzRequests(seed, REQUESTS_A_SEED, tally);
     } catch (error) {
-      console.log(`npm run fuzz -- --seed ${seed}\n  ${(error as Error).stack}`);
+      console.log(`npm run tool -- fuzz --seed ${seed}\n  ${(error as Error).stack}`);
       return true;
     }
   }
@@ -77,7 +77,7 @@ async function searchSites(first: number, messages: number): Promise<boolean> {
     try {
       await fuzzSites(seed, MESSAGES_A_SEED, tally);
     } catch (error) {
-      console.log(`npm run fuzz -- --seed ${seed}\n  ${(error as Error).stack}`);
+      console.log(`npm run tool -- fuzz --seed ${seed}\n  ${(error as Error).stack}`);
       return true;
     }
   }
@@ -106,7 +106,7 @@ function search(first: number, frames: number, tally: Tally, withStack: boolean)
     `seeds ${first} to ${seed - 1}: ${tally.tried} frames in ${seconds.toFixed(1)} s, ${rate} a ` +
       `second; ${tally.read} could be decoded, and all others only caused errors with a code`,
   );
-  if (finding !== undefined) console.log(`npm run fuzz -- --seed ${seed - 1}\n  ${finding}`);
+  if (finding !== undefined) console.log(`npm run tool -- fuzz --seed ${seed - 1}\n  ${finding}`);
   return finding !== undefined;
 }
 

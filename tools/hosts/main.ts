@@ -1,5 +1,6 @@
-// npm run hosts: installs the packed package into a real project for each runtime, framework and
-// tool of the guide on platforms, and takes it through a write, a watch, a lock, a job and a stop.
+// npm run tool -- hosts: installs the packed package into a real project for each runtime,
+// framework and tool of the guide on platforms, and takes it through a write, a watch, a lock, a
+// job and a stop.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,7 +15,7 @@ import { Service } from './service.ts';
 
 type Verdict = 'passed' | 'failed' | 'skipped';
 
-const usage = `npm run hosts -- [HOST…] OPTIONS
+const usage = `npm run tool -- hosts [HOST…] OPTIONS
   HOST            ${HOSTS.map(({ name }) => name).join(', ')} (all)
   --tarball FILE  installs this file, instead of building and packing the package
   --keep          keeps the projects, and prints where they are`;

@@ -208,7 +208,7 @@ const TESTS = {
 } as const;
 
 /** The projects in vitest.config.ts. The long ones run only if the quick ones pass. */
-const QUICK_PROJECTS = ['shared', 'alone', 'databases', 'slow', 'slow-alone'];
+const QUICK_PROJECTS = ['shared', 'alone', 'slow', 'slow-alone'];
 const LONG_PROJECTS = ['e2e', 'long'];
 export const LONG_FILE: RegExp = /\.(e2e|long)\.test\.ts$/;
 

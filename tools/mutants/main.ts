@@ -1,6 +1,6 @@
-// npm run mutants: plants published bugs in the code, one at a time, and expects that some layer of
-// the tests fails. Exits with 1 when a bug is not caught or no longer applies, and with 2 for
-// invalid arguments.
+// npm run tool -- mutants: plants published bugs in the code, one at a time, and expects that some
+// layer of the tests fails. Exits with 1 when a bug is not caught or no longer applies, and with 2
+// for invalid arguments.
 import { CATALOG } from './catalog/index.ts';
 import { hunt } from './hunt.ts';
 import { parseWanted, USAGE, type Wanted } from './options.ts';

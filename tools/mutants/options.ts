@@ -1,10 +1,10 @@
-// The command line of npm run mutants.
+// The command line of npm run tool -- mutants.
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { HUNT_SECONDS, LAYERS, type Layer } from './layers.ts';
 import type { Mutant } from './mutant.ts';
 
-export const USAGE: string = `npm run mutants -- [--only NAME] [--part K/N | --rotate N] \
+export const USAGE: string = `npm run tool -- mutants [--only NAME] [--part K/N | --rotate N] \
 [--layers ${LAYERS.join(',')}] [--every-layer] [--seconds S] [--budget S] [--jobs N] \
 [--record | --recorded-only] [--list]`;
 

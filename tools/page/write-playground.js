@@ -1,12 +1,12 @@
 // node tools/page/write-playground.js FILE: writes the playground as one file, which opens in any
-// browser without a server. `npm run playground` writes the one that people get to see.
+// browser without a server. `npm run tool -- playground` writes the one that people get to see.
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { bundlePage } from './bundle.js';
 
 const ABOUT = `<!--
   This file is a page. Save it, and open it in a browser: a Raft cluster of five members runs in it.
-  It needs no server and no network. \`npm run playground\` writes it from src/testkit/playground.
+  It needs no server and no network. \`npm run tool -- playground\` writes it from src/testkit/playground.
 -->`;
 
 /** Allows one text as a script or style, so that the page can run nothing else. */

@@ -1,4 +1,4 @@
-// npm run plots: draws the plots of the page on performance again.
+// npm run tool -- plots: draws the plots of the page on performance again.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { drawPlots, PAGE } from './plots.ts';
 

@@ -1,4 +1,4 @@
-// npm run reference: writes docs/reference from the comments in the sources.
+// npm run tool -- reference: writes docs/reference from the comments in the sources.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,6 +1,7 @@
 // Formats text for Markdown tables.
 
-export const GENERATED = '<!-- Written by `npm run reference` from the sources. Edit those. -->';
+export const GENERATED =
+  '<!-- Written by `npm run tool -- reference` from the sources. Edit those. -->';
 
 /** Text for a table cell, on one line and with its bars escaped. */
 export function cell(text: string): string {

@@ -1,9 +1,9 @@
-// npm run test:share: runs one share of the files of the projects on its command line.
+// npm run tool -- share: runs one share of the files of the projects on its command line.
 import { runCommand } from '../sim/command.ts';
 import { runProgram } from '../sim/run-in-turn.ts';
 import { SHARES, shareOfCommit } from './shares.ts';
 
-const usage = `npm run test:share
+const usage = `npm run tool -- share
   SHARE=N   runs that share, from 1 to ${SHARES}; by default, the commit's hash chooses one
   --rotated divides only the files that shares.ts lists as rotated, and runs all others`;
 

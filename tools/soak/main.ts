@@ -1,4 +1,4 @@
-// npm run soak: runs a whole cluster for a long time, under a steady load and with faults.
+// npm run tool -- soak: runs a whole cluster for a long time, under a steady load and with faults.
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,8 @@ import { ACTIONS, type Action, readJournals } from './journal.ts';
 import { judge } from './judge.ts';
 import { soak } from './soak.ts';
 
-const USAGE = `npm run soak -- [--minutes N] [--seed N] [--faults LIST] [--keep] | --judge FOLDER
+const USAGE = `npm run tool -- soak [--minutes N] [--seed N] [--faults LIST] [--keep]
+npm run tool -- soak --judge FOLDER
 
 Runs three members, one of them a shared folder, and two workers, with a fault every half minute.
 It restores points in time and a backup, and checks the journals for broken promises and for leaks.

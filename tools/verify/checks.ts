@@ -6,13 +6,14 @@ export interface Check {
   readonly readsDist?: true;
 }
 
+export const TSC = 'node_modules/typescript-7/bin/tsc';
 const PROJECTS = ['tsconfig.json', 'tsconfig.dev.json', 'tsconfig.pure.json', 'src/inspector/page'];
 const ATTW =
   'node --max-semi-space-size=64 --import ./tools/verify/cache-directories.js ' +
   'node_modules/.bin/attw';
 
 export const CHECKS: Readonly<Record<string, Check>> = {
-  types: { commands: PROJECTS.map((project) => `npm run -s tsc -- -p ${project}`) },
+  types: { commands: PROJECTS.map((project) => `node ${TSC} -p ${project}`) },
   package: {
     commands: [
       `npm_config_ignore_scripts=true ${ATTW} --pack . --profile esm-only`,

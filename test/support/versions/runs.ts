@@ -1,5 +1,5 @@
-// How many cases a property looks at: 500 in `npm test`, 3,000 in `npm run search`, and a
-// million in `npm run properties`.
+// How many cases a property looks at: 500 in `npm test`, 3,000 in `npm run tool -- search`, and a
+// million in `npm run tool -- properties`.
 import fc from 'fast-check';
 import { howMany } from '../how-many.ts';
 

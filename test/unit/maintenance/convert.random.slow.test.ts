@@ -11,8 +11,8 @@ import { stoppedMember, withSnapshot } from '../../support/maintenance/stopped-m
 
 const FOLDER = '/data';
 /**
- * `npm run search` tries every call. `npm test` tries one in seven, and all of the last ones, which
- * replace the vote file.
+ * `npm run tool -- search` tries every call. `npm test` tries one in seven, and all of the last
+ * ones, which replace the vote file.
  */
 const STEP = howMany(7, 1);
 const LAST_CALLS = 24;

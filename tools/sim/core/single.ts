@@ -67,7 +67,9 @@ export function shrinkSeed(chosen: Chosen, name: string | undefined): number {
   ];
   try {
     writeFileSync(path, `${head.join('\n')}\n\n${scriptOf(smaller)}`);
-    console.log(`${path} is written; when the bug is fixed: npm run scenario -- ${name} --write`);
+    console.log(
+      `${path} is written; when the bug is fixed: npm run tool -- scenario ${name} --write`,
+    );
   } catch (error) {
     if (!(error instanceof NoScriptError)) throw error;
     console.log(`${path} is not written: ${error.message}`);

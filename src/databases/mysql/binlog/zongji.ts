@@ -1,7 +1,6 @@
 // Connects to the binary log with the package `@vlasky/zongji`. This file relies on internals of
 // that package, so its version is pinned.
 import { randomInt } from 'node:crypto';
-import type { Socket } from 'node:net';
 import { INSTANCE, type LogPlace } from './log-server.ts';
 
 export const READER_PACKAGE = '@vlasky/zongji@0.9.0';
@@ -46,7 +45,7 @@ export interface LogEvent {
 }
 
 interface DriverConnection {
-  readonly stream: Pick<Socket, 'bytesRead' | 'destroy' | 'pause' | 'resume'>;
+  readonly stream: { readonly bytesRead?: number; destroy(): void; pause(): void; resume(): void };
   query(text: string, done: (error: Error | null, rows: readonly LoggedRow[]) => void): void;
   destroy(): void;
 }
