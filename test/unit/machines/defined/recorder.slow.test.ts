@@ -67,7 +67,8 @@ describe('the limits', () => {
   });
 
   test('an endless loop of writes to a LargeMap ends at the limit', () => {
-    const state = tracked(9, { sorted: true });
+    // With a unique index, each write is made at once, and has to be undone.
+    const state = tracked(9, { sorted: true, indexes: { n: UNIQUE } });
     const before = exactly(state);
     const command = ({ large }) => {
       for (let n = 0; ; n++) large.set(`k${n}`, 'x'.repeat(999));
