@@ -1,4 +1,5 @@
-// Writes a file that appears whole or not at all, and that only its owner can read.
+// Writes a file that appears whole or not at all, and that only its owner can read. Commands import
+// this file on use, because `await using` loads tslib.
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
@@ -22,11 +23,11 @@ export async function writeNewFile(
     throw new CommandUsageError(`the directory ${dirname(path)} does not exist: create it first`);
   }
   const partial = `${path}.${randomUUID().slice(0, 8)}.partial`;
-  const handle = await open(partial, 'wx', 0o600);
+  await using handle = await open(partial, 'wx', 0o600);
   try {
-    await write(handle, partial)
-      .then(() => handle.sync())
-      .finally(() => handle.close());
+    await write(handle, partial);
+    await handle.sync();
+    await handle.close();
     interrupted.throwIfAborted();
     checkAbsent();
     await rename(partial, path);
@@ -37,6 +38,6 @@ export async function writeNewFile(
   }
   // Windows cannot open a folder.
   if (process.platform === 'win32') return;
-  const folder = await open(dirname(path), 'r');
-  await folder.sync().finally(() => folder.close());
+  await using folder = await open(dirname(path), 'r');
+  await folder.sync();
 }

@@ -17,7 +17,6 @@ import {
 } from '../argument-parser/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
 import { requestDownload } from '../request.ts';
-import { writeNewFile } from '../write-new-file.ts';
 
 const STEPS = {
   check: 'step 1 of 3, checking the backup',
@@ -57,6 +56,7 @@ export const backup: CliCommand = {
 
 async function save(call: Invocation, to: string, signal: AbortSignal): Promise<number> {
   const { verify } = await import('../../maintenance/index.ts');
+  const { writeNewFile } = await import('../write-new-file.ts');
   let bytes = 0;
   await writeNewFile(to, signal, async (handle, partial) => {
     for await (const chunk of download(call, signal)) {

@@ -15,7 +15,6 @@ import { CONNECTION_FLAGS, connectionFlags } from '../connection.ts';
 import { intact } from '../intact.ts';
 import { printableLines } from '../output.ts';
 import { requestCall, requestDownload, requestJson } from '../request.ts';
-import { writeNewFile } from '../write-new-file.ts';
 
 /** In a response, `value` and `old` are JSON themselves. */
 type Parsed<T> = Omit<T, 'old' | 'value'> & { readonly old?: unknown; readonly value?: unknown };
@@ -87,6 +86,7 @@ export const machineExport: CliCommand = {
     const save = async (write: (text: string) => Promise<unknown>) => {
       omitted = await download(call, signal, (text) => write(printableLines(text)));
     };
+    const { writeNewFile } = await import('../write-new-file.ts');
     if (to === '-') await save(print);
     else await writeNewFile(to, signal, (handle) => save((text) => handle.writeFile(text)));
     if (omitted > 0) {
