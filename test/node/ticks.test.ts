@@ -136,7 +136,7 @@ describe('a deadline of the state machine', () => {
     }
   });
 
-  test('that is always 1 ms ahead shares its tick with the next ones', async () => {
+  test('that is always 1 ms ahead gets a burst of ticks, and then one in a heartbeat', async () => {
     const make = () => {
       const alarm = new Alarm();
       return Object.assign(alarm, { nextDeadlineMs: () => (alarm.ticks.at(-1) ?? 0) + 1 });
@@ -147,6 +147,10 @@ describe('a deadline of the state machine', () => {
     const logged = leader.status().last - before;
     expect(logged).toBeGreaterThan(25);
     expect(logged).toBeLessThanOrEqual(51);
+    await world.clock.advance(1000);
+    const afterBurst = leader.status().last;
+    await world.clock.advance(5000);
+    expect(leader.status().last - afterBurst).toBe(10);
     expect(await world.value(leader.propose('5'))).toMatchObject({ result: 1 });
   });
 

@@ -1,7 +1,8 @@
 // Logs a `tick` entry when log time has reached the next deadline of the state machine. There is
 // one tick at a time, and a short rest after each, so that deadlines which lie close together share
-// an entry. A deadline that the last tick has left behind waits for a whole heartbeat, so neither a
-// backlog nor a faulty state machine can crowd out commands.
+// an entry. After a burst, there is only one tick in a heartbeat (a token bucket), and a deadline
+// that the last tick has left behind waits that long too. So neither a backlog, a steady stream of
+// deadlines nor a faulty state machine can crowd out commands.
 import type { Clock } from '../../contracts/index.ts';
 import type { RaftState } from '../../raft/index.ts';
 import { logTimeAt } from '../../raft/index.ts';
@@ -20,6 +21,7 @@ export interface TickerParts {
 
 const NO_BODY = new Uint8Array(0);
 const MAX_TICKS_PER_HEARTBEAT = 25;
+const MAX_BURST = 50;
 
 export class Ticker {
   readonly #parts: TickerParts;
@@ -27,6 +29,8 @@ export class Ticker {
   #dueMs = Number.POSITIVE_INFINITY;
   /** When the last tick was logged, by the monotonic clock and in log time. */
   #last = { atMs: Number.NEGATIVE_INFINITY, timeMs: Number.NEGATIVE_INFINITY };
+  /** When the bucket is full again. Each tick adds a heartbeat. */
+  #refilledMs = Number.NEGATIVE_INFINITY;
   readonly #ticks: OwnEntries;
 
   constructor(parts: TickerParts) {
@@ -52,6 +56,7 @@ export class Ticker {
     if (timeMs < this.#dueMs || nowMs < this.#restedMs) return;
     if (this.#ticks.isUnderWay || state.role !== 'leader') return;
     this.#last = { atMs: nowMs, timeMs };
+    this.#refilledMs = Math.max(this.#refilledMs, nowMs) + state.options.heartbeatMs;
     // A tick ends leases, which grants their locks to the next waiters.
     if (fence.rule === undefined) this.#ticks.log(NO_BODY);
   }
@@ -69,6 +74,7 @@ export class Ticker {
   get #restedMs(): number {
     const { heartbeatMs } = this.#parts.state.options;
     const isLeftBehind = this.#dueMs <= this.#last.timeMs;
-    return this.#last.atMs + (isLeftBehind ? heartbeatMs : heartbeatMs / MAX_TICKS_PER_HEARTBEAT);
+    const restMs = isLeftBehind ? heartbeatMs : heartbeatMs / MAX_TICKS_PER_HEARTBEAT;
+    return Math.max(this.#last.atMs + restMs, this.#refilledMs - MAX_BURST * heartbeatMs);
   }
 }
