@@ -378,7 +378,7 @@ describe.skipIf(mariadb === undefined)('the binary log', () => {
     };
     try {
       await expect(start()).rejects.toThrow(/trigger doubling .* may repeat work/);
-      await db.run(`grant trigger on ${db.name}.* to ${account}`);
+      await db.run(`grant update (n), trigger on items to ${account}`);
       await expect(start()).rejects.toThrow(/trigger doubling .* would repeat work/);
       await db.run('drop trigger doubling');
       await start();

@@ -42,18 +42,28 @@ export async function readAccount(connection: SqlConnection): Promise<string> {
   return `${quoteMysqlName(account.slice(0, at))}@${quoteMysqlName(account.slice(at + 1))}`;
 }
 
-const MAY_TRIGGER = /^GRANT [^`]*\b(?:TRIGGER|ALL PRIVILEGES)\b[^`]* ON (.+?) TO /;
+const COLUMN_LIST = / \((?:`(?:[^`]|``)*`|, )+\)/g;
+const NAME = /\*|`(?:[^`]|``)+`/.source;
+const MAY_TRIGGER = new RegExp(
+  `^GRANT [^\`]*\\b(?:TRIGGER|ALL PRIVILEGES)\\b[^\`]* ON (${NAME})\\.(${NAME}) TO `,
+);
 
 /** Returns a test of whether this account sees a table's triggers. In doubt, it says no. */
 export async function readTriggerAccess(
   connection: SqlConnection,
 ): Promise<(table: string) => boolean> {
-  const schema = quoteMysqlName((await readServer(connection)).schema);
-  const objects = (await connection.query('show grants')).rows.map(([grant]) =>
-    MAY_TRIGGER.exec(String(grant))?.[1]?.replaceAll('\\_', '_'),
-  );
-  return (table) =>
-    ['*.*', `${schema}.*`, `${schema}.${quoteMysqlName(table)}`].some((it) => objects.includes(it));
+  const tables: string[] = [];
+  for (const [grant] of (await connection.query('show grants')).rows) {
+    const [, schema, table] = MAY_TRIGGER.exec(String(grant).replace(COLUMN_LIST, '')) ?? [];
+    if (schema === undefined || table === undefined) continue;
+    // The database in a grant is a pattern.
+    const pattern = schema === '*' ? '%' : schema.slice(1, -1).replaceAll('``', '`');
+    const { rows } = await connection.query('select 1 from dual where database() like ?', [
+      pattern,
+    ]);
+    if (rows.length > 0) tables.push(table);
+  }
+  return (table) => tables.includes('*') || tables.includes(quoteMysqlName(table));
 }
 
 /** MySQL then refuses a statement that writes tables with and without transactions. */
