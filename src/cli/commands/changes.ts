@@ -85,7 +85,9 @@ async function* readChanges(
       yield change;
     }
     if (page.compactedRevision !== undefined) {
-      note(`the changes up to revision ${page.compactedRevision} are no longer stored`);
+      const gap = `the changes up to revision ${page.compactedRevision} are no longer stored`;
+      const hint = ' for all namespaces together. Name a namespace to see its earlier changes';
+      note(namespace === '' ? gap + hint : gap);
     }
     if (page.next === undefined) {
       if (isEmpty && namespace !== '') note(await whyNoChange(call, namespace, prefix));

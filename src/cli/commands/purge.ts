@@ -33,7 +33,9 @@ loses a version cannot be rolled back to before that version's end. Backups are 
       throw new CommandUsageError(`--wait takes 1 to ${MAX_WAIT_SECONDS} seconds`);
     }
     const options = { keys, dryRun, timeoutMs: seconds * 1000 };
-    const result = await withClient(call, (proposer) => runPurge(proposer, options, systemClock));
+    const onDelay = (waitsFor: string) =>
+      void call.terminal.complain(`note: waiting for ${waitsFor}\n`);
+    const result = await withClient(call, (it) => runPurge(it, options, systemClock, onDelay));
     return call.report(result, linesOf(result, keys).map(printable).join('\n'));
   },
 };
@@ -51,6 +53,7 @@ function linesOf(result: PurgeResult, keys: readonly string[] | undefined): read
       ? `A purge would remove from ${who}:`
       : `The purge at entry ${index} has removed from ${who}:`,
     '  the log, earlier snapshots, the results that sessions keep, and the values in patches',
+    '  the results of all idempotency keys, whose repeats then fail with ERR_RESULT_LOST',
     `  deleted keys${keys ? `, and the earlier versions of the keys in ${keys.join(', ')}` : ''}`,
     ...directories.map(({ member, path }) => `  ${path} on ${member}`),
     ...(index === 0 && members.length > 1

@@ -32,7 +32,8 @@ export const NESTED_LARGE_MAP: string =
   'is a LargeMap, which can only be the state or a top-level field of it; use its entries instead';
 
 export function sharedObject(path: string, other: string): RowError {
-  return new RowError(`${path} and ${other} hold the same object; store a copy, or its key`);
+  const remedy = 'store a copy, or its key. A spread copies one level, and structuredClone all';
+  return new RowError(`${path} and ${other} hold the same object; ${remedy}`);
 }
 
 export function unchangeableRow(path: string, bytes: number, maxBytes: number): RowError {
