@@ -32,6 +32,12 @@ test.each([
   expect(history.excuses).toContain(excuse);
 });
 
+test('a member that falls behind in its trial of a migration catches up before the pause', async () => {
+  const { history, violations } = await simulateSwarm(drawPlan(98100118, 'releases'));
+  expect(violations).toEqual([]);
+  expect(history.blocks.filter(({ cause }) => cause === 'migration')).not.toEqual([]);
+});
+
 test.each([0, 1, 2])('the profile billing keeps all promises with seed %i', async (seed) => {
   const { history, violations } = await simulateSwarm(drawPlan(seed, 'billing'));
   expect(violations).toEqual([]);

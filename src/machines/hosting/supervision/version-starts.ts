@@ -17,6 +17,7 @@
 import { chooseSource } from '../../../cluster/rules/index.ts';
 import { inBackground, pause } from '../../../host/index.ts';
 import { KV_SINCE } from '../../../kv/internal.ts';
+import { MAX_TIMER_MS } from '../../../lib/check-arguments.ts';
 import { messageOf } from '../../../lib/error-helpers.ts';
 import type { NodeStatus } from '../../../node/index.ts';
 import type { DefinedPart } from '../core/defined-part.ts';
@@ -210,10 +211,12 @@ export class VersionStarts {
     waitMs: number,
   ): Promise<VersionStage | undefined> {
     const { machine, node, peers, self: source, signal } = this.#deps;
-    // A trial takes time, in which a member may stop, go back to earlier code, or become leader.
-    if (!(await peers.confirm(name, version))) return undefined;
-    if (!this.#isSource(name, version, node.status())) return undefined;
     try {
+      // The trial has blocked this member, which may now need a snapshot. A pause allows none.
+      await node.read({ type: 'machine-versions' }, { signal, timeoutMs: MAX_TIMER_MS });
+      // Meanwhile a member may have stopped, gone back to earlier code, or become leader.
+      if (!(await peers.confirm(name, version))) return undefined;
+      if (!this.#isSource(name, version, node.status())) return undefined;
       const command = {
         type: 'pause-machine',
         machine: name,
