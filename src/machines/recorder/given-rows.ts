@@ -20,47 +20,44 @@ export interface UpdateTracker {
   trackNextTime(key: string): boolean;
 }
 
-interface UpdatedRow {
+interface GivenRow {
   readonly key: string;
+  readonly method: 'set' | 'update';
   readonly watched: WatchedValue;
-  /** The last `set` of the key before this update. A later `set` replaces the whole row. */
-  readonly set: WatchedValue | undefined;
 }
+
+/** A shorter list of rows is not worth thinning out. */
+const MIN_THINNED = 4096;
 
 export class GivenRows implements WriteObserver {
   readonly #tracker: UpdateTracker;
   /** Undefined unless the map is a draft. */
   readonly #field: string | null | undefined;
-  readonly #maxWatched: number;
-  /** The last object that was set for each key. */
-  #set: Map<string, WatchedValue> | undefined;
-  #updated: UpdatedRow[] | undefined;
-  /** The keys in `#updated`, if there is a limit. Their `set` counts even beyond that limit. */
-  readonly #updatedKeys: Set<string> | undefined;
+  readonly #window: number;
+  #rows: GivenRow[] = [];
+  /** The position in `#rows` of each key's last `set`, which replaces all earlier writes. */
+  #lastSets: Map<string, number> | undefined;
+  #thinAt = MIN_THINNED;
   /** The first key whose update has returned an object that is no part of the row. */
   #returnedKey: string | undefined;
   /** The first key whose update has returned a number, and has assigned nothing. */
   #unassignedKey: string | undefined;
 
-  constructor(tracker: UpdateTracker, field: string | null | undefined, maxWatched?: number) {
+  /** The first `window` objects are watched to the end, and others for at least so many writes. */
+  constructor(tracker: UpdateTracker, field: string | null | undefined, window?: number) {
     this.#tracker = tracker;
     this.#field = field;
-    this.#maxWatched = maxWatched ?? Number.POSITIVE_INFINITY;
-    this.#updatedKeys = maxWatched === undefined ? undefined : new Set();
+    this.#window = window ?? Number.POSITIVE_INFINITY;
   }
 
   wasSet(key: string, value: unknown): void {
-    this.#set ??= new Map();
-    const isFull = this.#set.size >= this.#maxWatched;
-    if (isFull && !this.#set.has(key) && !this.#updatedKeys?.has(key)) return;
-    this.#set.set(key, new WatchedValue(value));
+    this.#lastSets ??= new Map();
+    this.#lastSets.set(key, this.#rows.length);
+    this.#watch({ key, method: 'set', watched: new WatchedValue(value) });
   }
 
   wasUpdated(key: string, row: object): void {
-    this.#updated ??= [];
-    if (this.#updated.length >= this.#maxWatched) return;
-    this.#updated.push({ key, watched: new WatchedValue(row), set: this.#set?.get(key) });
-    this.#updatedKeys?.add(key);
+    this.#watch({ key, method: 'update', watched: new WatchedValue(row) });
   }
 
   runUpdate(update: ObservedUpdate, change: (row: object) => unknown): unknown {
@@ -106,19 +103,31 @@ export class GivenRows implements WriteObserver {
         'callback in braces, or use set';
       throw new RowError(message);
     }
-    if (this.#set !== undefined) {
-      for (const [key, watched] of this.#set) {
-        if (watched.isChanged && map.has(key)) return this.#reportChange(field, key, 'set');
-      }
-    }
-    if (this.#updated === undefined) return;
-    for (const { key, set, watched } of this.#updated) {
-      const isLost = watched.isChanged && this.#set?.get(key) === set && map.has(key);
-      if (isLost) return this.#reportChange(field, key, 'update');
-    }
+    const lost = this.#rows.find(
+      (row, at) => row.watched.isChanged && !this.#isReplaced(row, at) && map.has(row.key),
+    );
+    if (lost !== undefined) this.#reportChange(field, lost);
   }
 
-  #reportChange(field: string | null, key: string, method: 'set' | 'update'): void {
+  #watch(row: GivenRow): void {
+    const count = this.#rows.push(row);
+    if (count < this.#thinAt) return;
+    const window = this.#window;
+    // A changed object stays, because it may yet be set again.
+    this.#rows = this.#rows.filter(
+      (old, at) =>
+        !this.#isReplaced(old, at) &&
+        (at < window || at >= count - window || old.watched.isChanged),
+    );
+    this.#lastSets = undefined;
+    this.#thinAt = Math.max(MIN_THINNED, 2 * this.#rows.length);
+  }
+
+  #isReplaced({ key }: GivenRow, at: number): boolean {
+    return at < (this.#lastSets?.get(key) ?? 0);
+  }
+
+  #reportChange(field: string | null, { key, method }: GivenRow): void {
     const advice =
       method === 'set'
         ? 'Call set after the last change, or give set a copy that shares no array, date or object'

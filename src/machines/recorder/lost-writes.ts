@@ -10,8 +10,8 @@ import { GivenRows, type UpdateTracker } from './given-rows.ts';
 import { RowError } from './refusals.ts';
 import { RunAgain, type RunMode } from './reruns.ts';
 
-/** A migration may write more rows than the heap can hold. A mistake in its loop shows early. */
-const MAX_WATCHED = 1000;
+/** A migration may write more rows than the heap can hold, so their objects are not all kept. */
+const MIGRATION_WINDOW = 1000;
 
 const CREATED_PROMISE =
   'the function has created a promise, as an async callback does, and a write after an await ' +
@@ -71,7 +71,8 @@ export class LostWrites implements MapObservers, UpdateTracker {
     this.#observers ??= new WeakMap();
     let observer = this.#observers.get(map);
     if (observer === undefined) {
-      observer = new GivenRows(this, undefined, MAX_WATCHED);
+      const window = this.#mode === undefined ? MIGRATION_WINDOW : undefined;
+      observer = new GivenRows(this, undefined, window);
       this.#observers.set(map, observer);
     }
     return observer;

@@ -144,3 +144,42 @@ test.each([
   const next = defineMachine({ ...partsOf(previous), previous, migrate });
   expect(() => migrateOnce(next[DEFINITION], state(), 1, {})).toThrow(text);
 });
+
+/** Sets 20,000 rows, and changes the object of one row `delay` sets later. */
+const changeLate =
+  (changed, delay, isSetAgain = false) =>
+  (next) => {
+    const map = new LargeMap();
+    const rows = Array.from({ length: 20_000 }, () => ({ n: 0 }));
+    for (const [at, row] of rows.entries()) {
+      map.set(`r${at}`, row);
+      if (at === changed + delay) rows[changed].n++;
+    }
+    if (isSetAgain) map.set(`r${changed}`, rows[changed]);
+    next.map = map;
+  };
+
+function migrateWith(migrate) {
+  const previous = defineMachine({ state, commands: {} });
+  const next = defineMachine({ ...partsOf(previous), previous, migrate });
+  return migrateOnce(next[DEFINITION], state(), 1, {});
+}
+
+test.each([
+  [999, 19_000],
+  [1000, 0],
+  [3096, 1000],
+  [4095, 1000],
+  [12_345, 1000],
+])('a migration fails if it changes row %i after %i further sets', (changed, delay) => {
+  const lost = `state.map.get("r${changed}") was changed after set`;
+  expect(() => migrateWith(changeLate(changed, delay))).toThrow(lost);
+  expect(migrateWith(changeLate(changed, delay, true)).map.get(`r${changed}`)).toEqual({ n: 1 });
+});
+
+test('a command fails if it changes any row of a new LargeMap after its set', () => {
+  const go = changeLate(5000, 14_000);
+  const defined = defineMachine({ state, commands: { go } });
+  const reply = defined.create().apply(defined.call('go'), ENTRY);
+  expect(() => openReply('go', reply)).toThrow('state.map.get("r5000") was changed after set');
+});
