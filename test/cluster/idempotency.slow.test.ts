@@ -28,6 +28,7 @@ const tillWith = (more = {}, commands = {}) =>
     ...more,
   });
 const Till = tillWith();
+const Echo = tillWith({}, { echo: (_, input) => input });
 const key = (idempotencyKey) => ({ idempotencyKey });
 const REUSED = { code: 'ERR_INVALID_INPUT', outcome: 'not-applied', retryable: false };
 
@@ -105,6 +106,29 @@ test.each([false, true])('a schema may fill in a new value (asynchronous: %s)', 
   expect(await run(box('w1').add({}, key('k')))).toEqual(await run(box('b').add({}, key('k'))));
 });
 
+test.each([false, true])(
+  'a retry gets its result from a schema that now refuses it (asynchronous: %s)',
+  async (isAsync) => {
+    let least = 1;
+    const input = z.number().refine(isAsync ? async (n) => n >= least : (n) => n >= least);
+    const { box, failureOf, run } = await releasing(tillWith({}, { add: { input, run: add } }));
+    await run(box('a').add(1, key('k')));
+    least = 2;
+    const refused = { code: 'ERR_INVALID_INPUT', outcome: 'not-applied', cause: [{}] };
+    for (const id of ['b', 'w1']) {
+      const calls = [
+        box(id).add(1, key('k')),
+        box(id)
+          .add(1, key('new'))
+          .catch((error) => error),
+      ];
+      expect(await run(Promise.all(calls))).toMatchObject([{ run: 1 }, refused]);
+      expect(await failureOf(box(id).add(0, key('k')))).toMatchObject(REUSED);
+    }
+    expect(await run(box('a').add(2, key('new')))).toMatchObject({ run: 2 });
+  },
+);
+
 test('a call that throws leaves no record, and a changed result changes none', async () => {
   const { box, failureOf, run } = await releasing(Till);
   await run(box('a').close(true));
@@ -156,6 +180,16 @@ test('a purge drops the result and keeps the key, also in a snapshot', async () 
   expect(await failureOf(box('b').add('secret', key('k')))).toMatchObject(lost);
   expect(await failureOf(box('b').add('other', key('k')))).toMatchObject(REUSED);
   expect(await run(box('b').add('later', key('later')))).toMatchObject({ run: 2 });
+});
+
+test('a purge keeps the results that hold no data', async () => {
+  const { box, deploy, failureOf, member, run } = await releasing(Echo);
+  const kept = [undefined, null, false, true];
+  for (const value of [...kept, 0]) await run(box('a').echo(value, key(`${value}`)));
+  await run(purge(member('a')));
+  await deploy('abc', Echo);
+  for (const value of kept) expect(await run(box('b').echo(value, key(`${value}`)))).toBe(value);
+  expect(await failureOf(box('b').echo(0, key('0')))).toMatchObject({ code: 'ERR_RESULT_LOST' });
 });
 
 test('a repeat right behind the entry of a purge does not log the result again', async () => {

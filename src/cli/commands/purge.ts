@@ -53,7 +53,7 @@ function linesOf(result: PurgeResult, keys: readonly string[] | undefined): read
       ? `A purge would remove from ${who}:`
       : `The purge at entry ${index} has removed from ${who}:`,
     '  the log, earlier snapshots, the results that sessions keep, and the values in patches',
-    '  the results of all idempotency keys, whose repeats then fail with ERR_RESULT_LOST',
+    '  the data in the results of idempotency keys, whose repeats then fail with ERR_RESULT_LOST',
     `  deleted keys${keys ? `, and the earlier versions of the keys in ${keys.join(', ')}` : ''}`,
     ...directories.map(({ member, path }) => `  ${path} on ${member}`),
     ...(index === 0 && members.length > 1

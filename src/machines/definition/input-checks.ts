@@ -40,6 +40,8 @@ export interface CheckedCall {
   readonly raw: MachineCall;
   /** The call with the input as it was given, if `raw` is not that call. */
   readonly given?: MachineCall | undefined;
+  /** The error of the schema. Such a call only asks for the result that its key has. */
+  readonly refusal?: unknown;
 }
 
 type SendCall = (call: CheckedCall, options?: ReadOptions) => Promise<unknown>;
@@ -47,6 +49,8 @@ type SendCall = (call: CheckedCall, options?: ReadOptions) => Promise<unknown>;
 /** As long as a request of a node may take by default. */
 const CHECK_MS = 10_000;
 const NO_FIELDS: readonly never[] = [];
+/** The leader looks for a call's key first, and then refuses a call that needs this version. */
+const NO_VERSION = Number.MAX_SAFE_INTEGER;
 const READ = { ...WAIT, consistency: ANYTHING };
 const KEYED = { ...WAIT, idempotencyKey: guard(ANYTHING) };
 
@@ -65,20 +69,26 @@ export class InputChecks {
   command(name: string, { input: schema, since }: NamedFunction, send: SendCall): CallMethod {
     const subject = subjectOf(this.#machine, name);
     const check = this.checkOf(name, since, schema, subject);
+    const sendChecked: SendCall = (call, options) =>
+      call.refusal === undefined
+        ? send(call, options)
+        : send(call, options).catch((error) => {
+            throw error?.code === 'ERR_VERSION_UNSUPPORTED' ? call.refusal : error;
+          });
     return marked(schema, (input, given) => {
       try {
         if (isSecondInput(given)) throw secondInput(subject, given);
         const key = keyIn(subject, given);
         const options = key === undefined ? given : withoutKey(given as CommandOptions);
         // The call has a copy of the input, so the caller may change its own while this waits.
-        const plain = check(input);
+        const plain = check(input, key !== undefined);
         const call = key === undefined ? plain : andThen(plain, (each) => withKey(each, key));
-        if (!isThenable(call) && !this.#order.isBusy) return send(call, options);
+        if (!isThenable(call) && !this.#order.isBusy) return sendChecked(call, options);
         const startMs = this.#clock.now();
         return this.#order.send(
           (earlier) =>
             inTime(subject, Promise.all([call, earlier]), options, this.#clock, this.#closing),
-          ([checked]) => send(checked, remaining(options, startMs, this.#clock)),
+          ([checked]) => sendChecked(checked, remaining(options, startMs, this.#clock)),
         );
       } catch (error) {
         return Promise.reject(error);
@@ -110,9 +120,9 @@ export class InputChecks {
     since: number,
     schema: StandardSchema | undefined,
     subject: string,
-  ): (input: unknown) => CheckedCall | PromiseLike<CheckedCall> {
+  ): (input: unknown, hasKey?: boolean) => CheckedCall | PromiseLike<CheckedCall> {
     const toCall = (input: unknown) => callOf(name, since, input, this.#machine);
-    return (input) => {
+    return (input, hasKey) => {
       if (schema === undefined) {
         const parsed = toCall(input);
         return { parsed, raw: rawCallOf(parsed, NO_FIELDS) };
@@ -120,12 +130,24 @@ export class InputChecks {
       // A schema may change its input.
       const exact = unlessRefused(() => toCall(input));
       const given = exact ?? unlessRefused(() => toCall(structuredClone(input)));
-      const output = checkBySchema(schema, input, subject, 'input');
+      // A schema may refuse a retry whose first call it has accepted, as after a release.
+      const onlyRepeat = (refusal: unknown): CheckedCall => {
+        if (!hasKey || given === undefined) throw refusal;
+        const raw = rawCallOf(callOf(name, NO_VERSION, undefined), NO_FIELDS);
+        return { parsed: given, raw, given, refusal };
+      };
+      let output: unknown;
+      try {
+        output = checkBySchema(schema, input, subject, 'input');
+      } catch (refusal) {
+        return onlyRepeat(refusal);
+      }
       const onlyParsed = (result: unknown) => {
         const parsed = toCall(result);
         return { parsed, raw: parsed, given: exact };
       };
-      if (given === undefined || isThenable(output)) return andThen(output, onlyParsed);
+      if (isThenable(output)) return output.then(onlyParsed, onlyRepeat);
+      if (given === undefined) return onlyParsed(output);
       if (exact === undefined && !parsesTo(schema, given, output)) return onlyParsed(output);
       const ignored = ignoredFields(schema, inputOfCall(given), output);
       return { parsed: toCall(output), raw: rawCallOf(given, ignored) };
@@ -145,8 +167,8 @@ function withoutKey({ signal, timeoutMs }: CommandOptions): WaitOptions | undefi
 }
 
 /** The checksum is that of the given input, since a schema may fill in the time or a new field. */
-function withKey({ given, parsed, raw }: CheckedCall, key: string): CheckedCall {
-  return { parsed, raw: keyedCallOf(raw, [key, checksumOfInput(given ?? raw)]) };
+function withKey({ given, parsed, raw, refusal }: CheckedCall, key: string): CheckedCall {
+  return { parsed, raw: keyedCallOf(raw, [key, checksumOfInput(given ?? raw)]), refusal };
 }
 
 /** A schema may turn a value that cannot be encoded, such as a `URL`, into plain data. */

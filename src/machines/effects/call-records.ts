@@ -100,9 +100,10 @@ export class CallRecords implements RecordWriter {
     }
   }
 
-  /** Drops every result, and keeps the keys. */
+  /** Drops every result that can hold data, and keeps the keys. */
   blank(): void {
     for (const node of this.#heap.copy()) {
+      if (typeof (node.value ?? false) === 'boolean') continue;
       this.#heapBytes -= bytesOf(node.value);
       node.kind = undefined;
       node.value = undefined;
