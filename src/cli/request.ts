@@ -116,6 +116,18 @@ export async function requestLeaderView<T extends { readonly leader?: string | u
   return 'answer' in result ? result.answer : best;
 }
 
+/** Reads a path at each URL, and at those that the members know. Leaves out any that fails. */
+export async function requestFromEach<T>(call: Invocation, path: string): Promise<readonly T[]> {
+  const connection = forLookup(connectionOf(call));
+  const known = await Promise.all(connection.urls.map((url) => urlsKnownTo(url, connection)));
+  const results = await Promise.all(
+    [...new Set([...connection.urls, ...known.flat()])].map((url) =>
+      ask({ ...connection, urls: [url] }, { path }, (response) => readJson<T>(response, { path })),
+    ),
+  );
+  return results.flatMap((result) => ('answer' in result ? [result.answer] : []));
+}
+
 /** A member that waits for a leader is as silent as one that hangs, but it reports its status. */
 async function explainTimeout(
   error: CoxswainError,

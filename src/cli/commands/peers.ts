@@ -11,7 +11,7 @@ import type {
 } from '../../sync/index.ts';
 import { type CliCommand, table } from '../argument-parser/index.ts';
 import { CONNECTION_FLAGS } from '../connection.ts';
-import { requestJson } from '../request.ts';
+import { requestFromEach, requestJson } from '../request.ts';
 import { tableOfDevices } from './devices.ts';
 
 interface PeerList {
@@ -25,7 +25,9 @@ interface PeerList {
 
 const HEAD = ['PEER', 'KIND', 'STATE', 'UNSENT', 'HEARD'];
 const WAITS = 'This site was restored, and does not sync. See: npx coxswain peers resume';
-const FOLLOWER = 'This member is not the leader, and knows only the peers that call it.';
+const UNHEARD =
+  'A member hears only the peers that call it, and the leader also those with an address. If a ' +
+  'running peer is not heard yet, give --url the member that it calls, or all members.';
 const RETURN =
   'The peers will send back the writes that the restore has discarded, deletions included.';
 const NEW_NAMESPACES =
@@ -36,10 +38,11 @@ export const peers: CliCommand = {
   summary: 'shows the state of sync with each peer and device, and what it waits for',
   flags: CONNECTION_FLAGS,
   async run(call) {
-    const list = await requestJson<PeerList>(call, 'peers');
+    const first = await requestJson<PeerList>(call, 'peers');
+    const list = combine([first, ...(await requestFromEach<PeerList>(call, 'peers'))]);
     const lines = [table([HEAD, ...list.peers.map(rowOf)]), ...reasonsIn(list.peers)];
     if (list.pendingRestore !== undefined) lines.push(WAITS);
-    else if (!list.isLeader) lines.push(FOLLOWER);
+    else if (list.peers.some(({ heardAt }) => heardAt === 0)) lines.push(UNHEARD);
     return call.report(list, lines.join('\n'));
   },
 };
@@ -78,6 +81,16 @@ export const resumePeers: CliCommand = {
     return call.report({ devices, namespaces, revision, isResumed: true }, lines.join('\n'));
   },
 };
+
+/** Takes the leader's list, and for each device the status of the member that has heard it last. */
+function combine(lists: readonly [PeerList, ...PeerList[]]): PeerList {
+  const list = lists.findLast(({ isLeader }) => isLeader) ?? lists[0];
+  const latest = new Map(list.peers.map((peer) => [peer.site, peer]));
+  for (const peer of lists.flatMap(({ peers }) => peers.filter(({ isDevice }) => isDevice))) {
+    if (peer.heardAt > (latest.get(peer.site)?.heardAt ?? Infinity)) latest.set(peer.site, peer);
+  }
+  return { ...list, peers: [...latest.values()] };
+}
 
 function rowOf({ heardAt, isDevice, isLost, site, state, unsent }: SyncPeerStatus): string[] {
   const heard = heardAt === 0 ? 'not yet' : new Date(heardAt).toISOString();

@@ -233,10 +233,15 @@ function checkTransaction(
     : writes.flatMap(({ lease }) => lease ?? []);
 }
 
-function checkWrite(principal: Principal, { key, namespace, received }: Write): void {
+function checkWrite(principal: Principal, write: Write): void {
+  const { content, key, namespace, received, rollbackTo } = write;
   requireKey(principal, 'write', namespace, key);
   if (received !== undefined) throw denied('only sites may send versions');
-  if (namespace.endsWith('.conflicts')) throw denied('only members write records of conflicts');
+  if (!namespace.endsWith('.conflicts')) return;
+  // A record has the values of both sides, so erasing a key includes its records.
+  if (write.delete === true && (content ?? rollbackTo) === undefined)
+    requireRight(principal, 'admin');
+  else throw denied('only members write records of conflicts');
 }
 
 function checkCondition(principal: Principal, condition: Condition): void {
