@@ -4,6 +4,9 @@ import { defineConfig } from 'vitest/config';
 import { slowestFiles } from './tools/compile/slowest-files.ts';
 import { compiledTests, twoCopies } from './tools/compile/vitest-plugins.ts';
 
+// A stream refuses some pairs of times in another zone, so no test inherits that of its host.
+process.env['TZ'] = 'UTC';
+
 const named = (suffix: string) => `test/**/*.${suffix}.test.ts`;
 
 /** Files that `npm test` leaves to another command. */

@@ -1,7 +1,7 @@
 // A target compares values as it has read them, so `verify` cannot see that their meaning changed.
 import { fromPg } from 'coxswain/databases';
 import pg from 'pg';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { lacks, useSides } from '../support/databases/two-sides.ts';
 
 const open = useSides('misread_values');
@@ -131,6 +131,16 @@ describe.skipIf(lacks('postgres', 'mariadb'))('from a server that is not in UTC'
     const stored = own.match(/tz|null/) ? inUtc : 'v';
     const isRight = `${stored} = '${value.slice(0, 11)}${time}'`;
     expect(await to.rows(`select id from ${table} where ${isRight}`)).toEqual([[1]]);
+  });
+
+  test('a local time needs a zone if only the process is not in UTC', async () => {
+    const sides = await createIn('UTC', 'timestamp', 'postgres', 'timestamptz', '2026-07-01 12:00');
+    vi.stubEnv('TZ', 'Europe/London');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    await expect(sides.start()).rejects.toThrow("this process's time zone is Europe/London");
+    await (await sides.start({ zone: 'Europe/London' })).caughtUp();
+    const isRight = "v = '2026-07-01 11:00Z'";
+    expect(await sides.to.rows(`select id from ${sides.table} where ${isRight}`)).toEqual([[1]]);
   });
 
   test('a time that the clocks have skipped is rejected', async () => {

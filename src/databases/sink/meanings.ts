@@ -58,14 +58,25 @@ function hasZone(column: SourceColumn): boolean | undefined {
   return type.startsWith('timestamp') ? /^timestamptz| with time zone/.test(type) : undefined;
 }
 
-/** Times travel in UTC, which is what the application sees only if its server is in UTC. */
+/**
+ * Times travel in UTC, which is what the application sees only if its server is in UTC. Drivers
+ * read and write a local time in the zone of their process, whatever zone the server has.
+ */
 function misreadTime(isInstant: boolean, zone: string | undefined): Misreading | undefined {
-  if (zone === undefined) return undefined;
+  const other = zone ?? (isInstant ? undefined : zoneOfProcess());
+  if (other === undefined) return undefined;
   const reading = isInstant ? 'an instant as its time in UTC' : 'a local time as a time in UTC';
+  const owner = zone === undefined ? "this process's" : "the source's";
   return {
-    reads: `${reading}, but the source's time zone is ${zone}`,
+    reads: `${reading}, but ${owner} time zone is ${other}`,
     answers: "the application's zone, as in { zone: 'Europe/Berlin' }",
   };
+}
+
+/** Undefined for UTC. A zone such as that of London equals UTC in one season. */
+function zoneOfProcess(): string | undefined {
+  const isUtc = [0, 6].every((month) => new Date(2025, month).getTimezoneOffset() === 0);
+  return isUtc ? undefined : new Intl.DateTimeFormat().resolvedOptions().timeZone;
 }
 
 export interface SortedChanges {
