@@ -21,7 +21,7 @@ const node = await RaftNode.open({
   bootstrap: addresses.map((each) => ({ id: each, address: each })),
   stateMachine: machine,
   storage: await FileStorage.open(folder),
-  transport: new TcpTransport(),
+  transport: new TcpTransport({ insecure: true }),
 });
 const client = new KvClient<object>({ proposer: node, machine, namespace: NAMESPACE });
 const caller = new KeyCaller(node, client);

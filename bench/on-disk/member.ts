@@ -46,7 +46,7 @@ const node = await RaftNode.open({
   ...(bootstrap === undefined ? { join: true } : { bootstrap }),
   storage: await FileStorage.open(join(folder, 'raft')),
   stateMachine: new Ledger(findSqlite() as Connect, join(folder, 'ledger.db')),
-  transport: new TcpTransport(),
+  transport: new TcpTransport({ insecure: true }),
 });
 node.on('fault', (error) => {
   console.error(error);

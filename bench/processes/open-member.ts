@@ -26,6 +26,6 @@ export async function openMember<C, R>(setting: MemberSetting<C, R>): Promise<Ra
     stateMachine: { apply: () => answer, snapshot: () => NO_STATE, restore: () => undefined },
     codec,
     storage: await storages[storage].open(folder),
-    transport: new TcpTransport(),
+    transport: new TcpTransport({ insecure: true }),
   });
 }

@@ -19,12 +19,12 @@ import {
   type MemberCheck,
   secureOptions,
 } from './certificates.ts';
-import { createPlain, NOT_SHOWN, type Security } from './security.ts';
+import { NOT_SHOWN, PLAIN, type Security } from './security.ts';
 import { createSharedSecret } from './shared-secret.ts';
 
 /**
- * Give one of `tls`, `secret` and `insecure`. Without them all members have to run on one machine
- * and use loopback addresses.
+ * Give one of `tls`, `secret` and `insecure`. Without them, the members share the generated secret
+ * in `~/.coxswain/secret`, so they must run as one user on one host, with loopback addresses.
  */
 export interface TcpTransportOptions {
   /**
@@ -109,7 +109,9 @@ const OTHERS = [
 ];
 
 /** Throws ERR_INVALID_OPTION. */
-export function checkTcpOptions(options: TcpTransportOptions): TcpSettings {
+export function checkTcpOptions(
+  options: TcpTransportOptions,
+): Omit<TcpSettings, 'security'> & { readonly security: Security | undefined } {
   checkObject('options', options);
   // A secret may stand under a misspelt name, so the error shows no values.
   const names = Object.fromEntries(Object.keys(options).map((name) => [name, NOT_SHOWN]));
@@ -133,7 +135,7 @@ export function checkTcpOptions(options: TcpTransportOptions): TcpSettings {
   return { ...numbers, clock, listen, logger: safe, reconnectMs, security: securityOf(options) };
 }
 
-function securityOf(options: TcpTransportOptions): Security {
+function securityOf(options: TcpTransportOptions): Security | undefined {
   const { insecure = false, isMember, secret, tls } = options;
   checkBoolean('insecure', insecure);
   if ([tls !== undefined, secret !== undefined, insecure].filter(Boolean).length > 1) {
@@ -144,7 +146,7 @@ function securityOf(options: TcpTransportOptions): Security {
     throw invalidOption('isMember', isMember, "a function, for 'tls'");
   }
   if (secret !== undefined) return createSharedSecret(secret);
-  if (tls === undefined) return createPlain(insecure);
+  if (tls === undefined) return insecure ? PLAIN : undefined;
   if (typeof tls === 'function') return createCertificates(tls, isMember);
   if (isUsable(tls)) return createCertificates(() => tls, isMember);
   const accepted = 'an object with cert, its key, and ca, in PEM format';

@@ -3,12 +3,11 @@
 import type { Socket } from 'node:net';
 import type { MemberId } from '../contracts/index.ts';
 import type { Address } from '../host/index.ts';
-import { createPlain, lost, type Secured, type Security } from './security.ts';
+import { lost, PLAIN, type Secured, type Security } from './security.ts';
 import { createSharedSecret } from './shared-secret.ts';
 
 /** Every TLS connection begins with this byte, and no plain hello does. */
 const TLS_HANDSHAKE = 0x16;
-const PLAIN = createPlain(true);
 
 export class PlainFallback implements Security {
   readonly refuseHost: Security['refuseHost'];

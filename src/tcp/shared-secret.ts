@@ -3,7 +3,7 @@
 import { hkdfSync } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { connect, createServer, type TlsOptions } from 'node:tls';
-import { checkSecrets } from '../host/index.ts';
+import { checkSecrets, ensureGenerated, isLoopback } from '../host/index.ts';
 import { lost, plain, ready, type Security } from './security.ts';
 import { acceptTls } from './tls-server.ts';
 
@@ -59,6 +59,16 @@ export function createSharedSecret(given: string | readonly string[]): Security 
       return plain(await acceptTls(createServer({ ...tls13, pskCallback }), caller));
     },
   };
+}
+
+const LOCAL_HOSTS =
+  "a loopback address, or any other one with 'tls', with 'secret', or, if you trust everybody " +
+  "on the network, with 'insecure: true'";
+
+/** Other users of a host can call a loopback address too. Throws ERR_INVALID_OPTION. */
+export function createLocalSecret(): Security {
+  const { accept, dial } = createSharedSecret(ensureGenerated('secret'));
+  return { accept, dial, refuseHost: (host) => (isLoopback(host) ? undefined : LOCAL_HOSTS) };
 }
 
 /** OpenSSL says only that the other side has ended the handshake. */

@@ -32,7 +32,7 @@ test.each([
   expect(history.excuses).toContain(excuse);
 });
 
-test('a member that falls behind in its trial of a migration catches up before the pause', async () => {
+test('a member that falls behind in its trial catches up before the pause', async () => {
   const { history, violations } = await simulateSwarm(drawPlan(98100118, 'releases'));
   expect(violations).toEqual([]);
   expect(history.blocks.filter(({ cause }) => cause === 'migration')).not.toEqual([]);

@@ -23,7 +23,9 @@ export class Party {
       this.logged.push(`${message}: ${JSON.stringify(fields)}`);
     };
     const logger: Logger = { debug: log, info: log, warn: log, error: log };
-    this.transport = new TcpTransport({ logger, reconnectMs: [1, 20], ...options });
+    // A `Stranger` speaks plain text.
+    const insecure = (options.secret ?? options.tls) === undefined;
+    this.transport = new TcpTransport({ insecure, logger, reconnectMs: [1, 20], ...options });
     onTestFinished(() => this.transport.close());
   }
 

@@ -16,6 +16,17 @@ test('a member of another cluster is refused, and both sides log why', async () 
   expect(b.faultOf('a')).toContain(reason);
 });
 
+test('by default, members reach each other, and admit no caller without their secret', async () => {
+  const [a, b] = [
+    await openParty('a', { insecure: false }),
+    await openParty('b', { insecure: false }),
+  ];
+  await b.knows(a).reaches(a, 'hello');
+  const other = (await openParty('c')).knows(a);
+  await until(() => other.isConnectedTo('a') || other.faultOf('a') !== undefined);
+  expect([other.isConnectedTo('a'), a.isConnectedTo('c')]).toEqual([false, false]);
+});
+
 test('a call that reaches the wrong member is refused, and both sides log why', async () => {
   const a = await openParty('a');
   const b = (await openParty('b')).knows({ id: 'c', address: a.address });

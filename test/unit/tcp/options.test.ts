@@ -57,18 +57,20 @@ test.each(['a', 'a:', ':1', 'a:65536', 'a:1:2', '::1:80', '[a]:80', '[::1]', 'a:
   (text) => expect(() => parseAddress('listen', text)).toThrow(`listen is '${text}'`),
 );
 
-describe('plain text', () => {
-  test('is not accepted from other machines unless insecure is set', async () => {
+describe('the generated secret', () => {
+  const DEFAULTS = { insecure: false };
+
+  test('serves no other machine', async () => {
     for (const address of ['0.0.0.0:0', '[::]:0', '10.0.0.1:1', 'a.example:1']) {
       const refusal = { code: 'ERR_INVALID_OPTION', message: expect.stringContaining('insecure') };
-      await expect(new Party('a', address, {}).open()).rejects.toMatchObject(refusal);
+      await expect(new Party('a', address, DEFAULTS).open()).rejects.toMatchObject(refusal);
     }
     await new Party('a', '0.0.0.0:0', { insecure: true }).open();
     await new Party('a', 'a.example:1', { listen: '0.0.0.0:0', secret: SECRET }).open();
   });
 
-  test('is not sent to other machines unless insecure is set', async () => {
-    const a = new Party('a', '127.0.0.1:0', {});
+  test('is not used to call another machine', async () => {
+    const a = new Party('a', '127.0.0.1:0', DEFAULTS);
     await a.open();
     a.knows({ id: 'b', address: '192.0.2.1:1' });
     await until(() => a.faultOf('b') !== undefined);
