@@ -14,7 +14,7 @@ async function finish({ sync, to }, names: readonly unknown[] = []): Promise<voi
   const findings = await findingsOf(sync);
   expect(findings.map(({ name }) => name)).toEqual(names);
   expect(streams.warnings).toEqual([]);
-  for (const { message } of findings) await to.run(/: ((?:create|alter) .*)$/s.exec(message)[1]);
+  for (const { message } of findings) await to.run(/:\s((?:create|alter) .*)$/s.exec(message)[1]);
   await sync.cutOver({ quietMs: 0 });
 }
 
@@ -37,10 +37,10 @@ describe.each(PAIRS)('from %s to %s', (source, target) => {
     const { from, sync, to } = moved;
     await from.run("update u set mail = 'Ann'");
     if (target === 'sqlite' && !isSame) {
-      const message = expect.stringMatching(/again with: "mail" text collate nocase$/i);
-      return expect(await findingsOf(sync)).toEqual([{ name: 'collation:u', message }]);
+      const message = expect.stringMatching(/again with: "u": "mail" text collate nocase$/i);
+      return expect(await findingsOf(sync)).toEqual([{ name: 'collation', message }]);
     }
-    await finish(moved, isSame ? [] : ['collation:u']);
+    await finish(moved, isSame ? [] : ['collation']);
     await to.run('insert into u (id) values (2)');
     expect(await to.rows("select mail from u where mail in ('ann', 'X')")).toEqual(['Ann', 'x']);
   });
@@ -53,7 +53,10 @@ describe.each(PAIRS)('from %s to %s', (source, target) => {
       const [{ message, name }] = await findingsOf(moved.sync);
       expect(name).toBe('check:u.u_sane');
       await moved.to.run(`drop table u; create table u (id, n, s, ${message.split('with: ')[1]})`);
-    } else await finish(moved, isSame ? [] : ['check:u.u_sane']);
+    } else {
+      const others = source === 'mysql' ? ['collation'] : [];
+      await finish(moved, isSame ? [] : ['check:u.u_sane', ...others]);
+    }
     await moved.to.run("insert into u values (2, 0, 'n')");
     await expect(moved.to.run("insert into u values (3, -1, 'n')")).rejects.toThrow('u_sane');
   });
@@ -150,14 +153,14 @@ describe.skipIf(!has('postgres'))('within PostgreSQL', () => {
 });
 
 describe.skipIf(!has(...KINDS))('between kinds', () => {
-  test('enums and required dates are findings, and only indexed text is', async () => {
+  test('enums and required dates are findings, and so is text without an index', async () => {
     const moved = await move(
       'mysql',
       'postgres',
       `create table u (id int primary key, r enum('user', 'it''s'), note text,
         d datetime not null, e date not null)`,
     );
-    await finish(moved, ['not-null:u', 'check:u.r_enum']);
+    await finish(moved, ['not-null:u', 'check:u.r_enum', 'collation']);
     const insert = (values) => moved.to.run(`insert into u values (1, ${values}, now())`);
     await expect(insert("'other', '', now()")).rejects.toThrow('r_enum');
     await expect(insert("'user', '', null")).rejects.toThrow('not-null');
@@ -202,7 +205,7 @@ describe.skipIf(!has(...KINDS))('between kinds', () => {
       create table q (id int primary key, p varchar(9), foreign key (p) references p (id));
       insert into q values (1, 'DE')`,
     );
-    await finish(moved, ['collation:p', 'collation:q']);
+    await finish(moved, ['collation']);
     await moved.to.run("insert into q values (2, 'de')");
     await expect(moved.to.run("insert into p values ('de')")).rejects.toThrow('duplicate');
   });

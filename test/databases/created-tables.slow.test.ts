@@ -27,8 +27,10 @@ for (const [source, target] of KINDS.flatMap((one) => KINDS.map((other) => [one,
     expect((await to.rows(INDEXES[target])).join()).toContain('by_total');
     await from.run(`insert into users (id, code) values (2, 2); insert into orders values (2, 2, 5);
       update users set code = 9 where id = 1; update users set code = 1 where id = 2`);
-    await sync.cutOver({ quietMs: 0 });
-    expect([streams.warnings, sync.status().errorCount]).toEqual([[], 0]);
+    expect(streams.warnings).toEqual([]);
+    const accept = source === 'mysql' && target !== 'mysql' ? ['collation'] : [];
+    await sync.cutOver({ quietMs: 0, accept });
+    expect([streams.warnings.length, sync.status().errorCount]).toEqual([accept.length, 0]);
 
     if (target === 'sqlite') await to.run('pragma foreign_keys = on');
     await expect(to.run('insert into users (id, code) values (3, 1)')).rejects.toThrow(/uni|dup/i);
@@ -170,11 +172,11 @@ describe.skipIf(!has('mysql', 'postgres'))('from MariaDB to PostgreSQL', () => {
     );
     const to = await open('postgres');
     const sync = await streams.start(from, to, 'all', created);
-    const accept = ['collation:c', 'collation:p'];
+    const accept = ['collation'];
     expect((await namesOf(sync)).sort()).toEqual([...accept, 'foreign-key:c.code']);
     expect(streams.warnings).toEqual([expect.stringMatching(/lacks its foreign key.*violates/)]);
     await from.run("update c set code = 'DE'");
-    const finding = (await findingsOf(sync)).at(-1);
+    const finding = (await findingsOf(sync)).at(0);
     expect(finding.message).not.toContain('violates');
     await to.run(statementOf(finding));
     await sync.cutOver({ quietMs: 0, accept });

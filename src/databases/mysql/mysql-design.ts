@@ -110,6 +110,7 @@ function columnOf(row: SqlRows[number]): ColumnDesign {
     type: String(type),
     default: sql ? defaultOf(sql, `${type}`, isSpelled ? undefined : `${given}`) : undefined,
     generated: generated ? read(generated) : undefined,
+    isVirtual: /virtual/i.test(`${extra}`),
     attributes: `${type}${text}${isNullable === '1' ? '' : ' not'} null`,
     isStamped: /on update/i.test(`${extra}`),
     isRequired: isNullable !== '1',

@@ -60,7 +60,8 @@ const SEQUENCE = `
 const COLUMNS = `
   select a.attname, format_type(a.atttypid, a.atttypmod), a.attgenerated <> '',
     coalesce(pg_get_expr(d.adbin, d.adrelid), pg_get_expr(t.typdefaultbin, 0)),
-    a.attnotnull or t.typnotnull, (${COLLATION}), (${SEQUENCE}),
+    a.attnotnull or t.typnotnull, format_type(nullif(t.typbasetype, 0), t.typtypmod),
+    (${COLLATION}), (${SEQUENCE}),
     (select json_agg(enumlabel order by enumsortorder) from pg_enum
       where enumtypid in (t.oid, t.typbasetype))
   from pg_attribute a join pg_type t on t.oid = a.atttypid
@@ -144,12 +145,13 @@ export async function readPostgresZone(
 }
 
 function columnOf(row: SqlRows[number]): ColumnDesign {
-  const [name, type, isGenerated, sql, isRequired, ...details] = row;
+  const [name, type, isGenerated, sql, isRequired, baseType, ...details] = row;
   const [collation, sequence, members] = details.map((it) => (it ? JSON.parse(it) : undefined));
-  const isCitext = /(^|\.)citext$/.test(String(type));
+  const isCitext = /(^|\.)citext$/.test(String(baseType ?? type));
   return {
     name: String(name),
     type: String(type),
+    baseType: baseType ?? undefined,
     default: sql && isGenerated === 'f' ? defaultOf(sql, String(type)) : undefined,
     generated: isGenerated === 't' ? String(sql) : undefined,
     isRequired: isRequired === 't',

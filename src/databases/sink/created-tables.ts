@@ -3,6 +3,7 @@
 import type { Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { sqlStateOf } from '../shared/database-error.ts';
+import { caseGap } from './case-gap.ts';
 import { findGaps } from './design-gaps.ts';
 import type { SinkDialect } from './dialect.ts';
 import type { IntrospectedSource, Introspection } from './introspect.ts';
@@ -40,18 +41,13 @@ export class CreatedTables<Column extends StoredColumn> {
     return ids.length === 0 ? [] : ((await this.#options.source?.readDesigns(ids, signal)) ?? []);
   }
 
-  #findGaps(
-    { catalog }: IntrospectedSource,
-    pairs: DesignFacts['pairs'],
-  ): ReturnType<typeof findGaps> {
-    if (catalog === undefined) return [];
+  /** A source that is no SQL database has no design to compare. */
+  #factsOf({ catalog }: IntrospectedSource, pairs: DesignFacts['pairs']): DesignFacts {
+    const { syntax } = this.#dialect;
     const { keepsRows } = this.#options;
-    return findGaps({
-      syntax: this.#dialect.syntax,
-      sourceDialect: catalog.dialect,
-      pairs,
-      keepsRows,
-    });
+    if (catalog === undefined)
+      return { syntax, sourceDialect: syntax.dialect, pairs: [], keepsRows };
+    return { syntax, sourceDialect: catalog.dialect, pairs, keepsRows };
   }
 
   /** Adds the mark, and the clauses that the target can take only in `create table`. */
@@ -69,38 +65,58 @@ export class CreatedTables<Column extends StoredColumn> {
       const target = { ...NO_DESIGN, isCreated: true, columns };
       return { from, id, sql: syntax.quote(id), source: designs[at] ?? NO_DESIGN, target };
     });
-    const gaps = this.#findGaps(source, pairs).filter(([, gap]) => gap.isCertain);
+    const gaps = findGaps(this.#factsOf(source, pairs)).filter(([, gap]) => gap.isCertain);
     return pairs.map((pair) => ({
       ...pair.from,
       clauses: gaps.flatMap(([each, { clause }]) => (each === pair && clause) || []),
     }));
   }
 
-  /** The gaps of these tables. Their foreign keys may lead to any table of the schema. */
+  /** The gaps of those of these tables that were created. */
   async readGaps(
     schema: Introspection<Column>,
     wanted: readonly TargetTable<Column>[],
     signal: AbortSignal,
   ): Promise<readonly DesignGap[]> {
+    const facts = await this.#readFacts(schema, wanted, ({ isCreated }) => isCreated, signal);
+    return findGaps(facts).map(([, gap]) => gap);
+  }
+
+  /** The gaps of all tables, whoever has made them. */
+  async readAllGaps(
+    schema: Introspection<Column>,
+    signal: AbortSignal,
+  ): Promise<readonly DesignGap[]> {
+    const facts = await this.#readFacts(schema, schema.tables, () => true, signal);
+    return [...findGaps(facts).map(([, gap]) => gap), caseGap(facts) ?? []].flat();
+  }
+
+  /** All other tables are there without a design, because foreign keys may lead to them. */
+  async #readFacts(
+    schema: Introspection<Column>,
+    wanted: readonly TargetTable<Column>[],
+    isCompared: (target: TableDesign) => boolean,
+    signal: AbortSignal,
+  ): Promise<DesignFacts> {
     const targets = await this.#dialect.transact('read', signal, function* ({ catalog }) {
       const designs = new Map<TargetTable<Column>, TableDesign>();
       for (const table of wanted)
         designs.set(table, yield* wait(catalog.readDesign(table.stored.id)));
       return designs;
     });
-    const created = wanted.filter((table) => targets.get(table)?.isCreated);
+    const compared = wanted.filter((table) => isCompared(targets.get(table) ?? NO_DESIGN));
     const sources = await this.#readSources(
-      created.map(({ from }) => from),
+      compared.map(({ from }) => from),
       signal,
     );
     const pairs = schema.tables.map((table) => ({
       from: table.from,
       id: table.stored.id,
       sql: table.sql,
-      source: sources[created.indexOf(table)] ?? NO_DESIGN,
+      source: sources[compared.indexOf(table)] ?? NO_DESIGN,
       target: targets.get(table) ?? NO_DESIGN,
     }));
-    return this.#findGaps(schema.source, pairs).map(([, gap]) => gap);
+    return this.#factsOf(schema.source, pairs);
   }
 
   /**
@@ -108,8 +124,9 @@ export class CreatedTables<Column extends StoredColumn> {
    * is only logged, because the reason may be gone by now.
    */
   explain({ clause, problem, statement }: DesignGap): string {
-    if (statement !== undefined) return `${problem}: ${statement}`;
-    return clause ? `${problem}; create the table again with: ${clause.sql}` : problem;
+    const after = (sql: string) => `:${sql.includes('\n') ? '\n' : ' '}${sql}`;
+    if (statement !== undefined) return problem + after(statement);
+    return clause ? `${problem}; create the table again with${after(clause.sql)}` : problem;
   }
 
   /** Closes the gaps that are certain, and returns true if there were any. */

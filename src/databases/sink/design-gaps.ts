@@ -15,6 +15,7 @@ import {
   converterOf,
   type DesignFacts,
   type DesignGap,
+  foreignKeyClause,
   hasSameNames,
   inTarget,
   isSame,
@@ -221,20 +222,14 @@ function keyGap(facts: DesignFacts, pair: TablePair, key: ForeignKeyDesign): Des
       : id === parent.id && hasSameNames(columns, names),
   );
   if (isPresent) return undefined;
-  const [onDelete, onUpdate] = key.actions ?? ['no action', 'no action'];
   const isMysql = syntax.dialect === 'mysql';
   const keepsName =
     sourceDialect === syntax.dialect && pair.from.mapping.name === pair.from.mapping.target;
   const name =
     (keepsName && key.name) ||
     nameFor(pair, `${names.join('_')}_${hashText(parent?.id ?? key.parent).slice(0, 4)}`);
-  const sql = [
-    `constraint ${syntax.quote(name)} foreign key (${list(names, syntax.quote)})`,
-    ` references ${parentSql} (${list(parentNames, syntax.quote)})`,
-    ` on delete ${onDelete} on update ${onUpdate}`,
-    isMysql ? '' : key.deferral,
-    syntax.dialect === 'postgres' ? key.validity : '',
-  ].join('');
+  const renamed = { ...key, name, columns: names, parentColumns: parentNames };
+  const sql = foreignKeyClause(syntax, renamed, parentSql);
   const isTranslated =
     key.actions !== undefined &&
     (key.validity === '' || syntax.dialect === 'postgres') &&

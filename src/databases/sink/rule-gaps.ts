@@ -16,17 +16,22 @@ import {
 } from './table-pair.ts';
 
 /** In MariaDB and MySQL, a column loses whatever `modify` does not repeat. */
-function modify(name: string, stored: ColumnDesign, attributes = ''): string {
+export function modify(name: string, stored: ColumnDesign, attributes = ''): string {
+  if (stored.generated !== undefined) {
+    const type = attributes.replace(/( not)? null$/, '');
+    return `modify ${name} ${type} as (${stored.generated}) ${stored.isVirtual ? 'virtual' : 'stored'}`;
+  }
   return `modify ${name} ${attributes}${stored.default ? ` default (${stored.default.sql})` : ''}`;
 }
 
-/** Within PostgreSQL or SQLite, a column gets the collation of its source. */
-function sameCollationGap(
+/** Within PostgreSQL or SQLite, a created column gets the collation of its source. */
+export function sameCollationGap(
   { sourceDialect, syntax }: DesignFacts,
   pair: TablePair,
   { column, design: { collation, type }, stored }: ColumnPair,
 ): DesignGap | undefined {
   if (collation?.setup === undefined || sourceDialect !== syntax.dialect) return undefined;
+  if (!pair.target.isCreated || collation.sql === stored.collation?.sql) return undefined;
   // SQLite's key already has the collation of its index.
   if (syntax.canAlter ? type !== stored.type : column.isKey) return undefined;
   const { target } = pair.from.mapping;
@@ -42,54 +47,7 @@ function sameCollationGap(
 }
 
 export function collationGaps(facts: DesignFacts, pair: TablePair): readonly DesignGap[] {
-  const { sourceDialect, syntax } = facts;
-  const gaps: DesignGap[] = [];
-  const strict: ColumnPair[] = [];
-  const indexed = new Set(pair.source.indexes.flatMap(({ columns }) => columns));
-  for (const each of columnsOf(pair)) {
-    const { design, stored } = each;
-    if (design.collation?.sql === stored.collation?.sql) continue;
-    const gap = sameCollationGap(facts, pair, each);
-    // Nearly all text ignores case in MariaDB and MySQL, whether or not the application needs that.
-    const isMeant = sourceDialect !== 'mysql' || indexed.has(design.name);
-    const isLost = design.collation?.isLoose && !stored.collation?.isLoose;
-    const isText = syntax.dialect === 'sqlite' || /char|text/.test(stored.type);
-    if (gap !== undefined) gaps.push(gap);
-    else if (isLost && isMeant && isText) strict.push(each);
-  }
-  return strict.length === 0 ? gaps : [...gaps, ignoreCaseGap(facts, pair, strict)];
-}
-
-const CREATE_COLLATION =
-  'create collation if not exists ignore_case ' +
-  "(provider = icu, locale = 'und-u-ks-level2', deterministic = false); ";
-
-/** No two kinds of database agree on which texts are equal, so this is never certain. */
-function ignoreCaseGap(
-  { syntax }: DesignFacts,
-  pair: TablePair,
-  columns: readonly ColumnPair[],
-): DesignGap {
-  const { target } = pair.from.mapping;
-  const isPostgres = syntax.dialect === 'postgres';
-  const changes = list(columns, ({ stored }) => {
-    const name = syntax.quote(stored.name);
-    if (isPostgres) return `alter column ${name} type ${stored.type} collate ignore_case`;
-    if (!syntax.canAlter) return `${name} ${stored.type} collate nocase`;
-    const attributes = `${stored.type} collate utf8mb4_unicode_ci`;
-    return modify(name, stored, `${attributes}${stored.isRequired ? ' not' : ''} null`);
-  });
-  const names = list(columns, ({ stored }) => stored.name);
-  const limit = isPostgres ? ' (before PostgreSQL 18, LIKE then fails on these columns)' : '';
-  const fact = `table ${target} distinguishes 'a' from 'A' in ${names}, but its source does not`;
-  const setup = isPostgres ? CREATE_COLLATION : '';
-  return {
-    name: `collation:${target}`,
-    problem: `${fact}; if the application relies on that${limit}`,
-    statement: syntax.canAlter ? `${setup}alter table ${pair.sql} ${changes}` : undefined,
-    isCertain: false,
-    clause: { sql: changes },
-  };
+  return columnsOf(pair).flatMap((each) => sameCollationGap(facts, pair, each) ?? []);
 }
 
 /** A created column allows null if the source may send it, as it does for a zero date. */

@@ -462,10 +462,10 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     return hasAltered;
   }
 
-  /** Names what created tables still lack of their sources. */
+  /** Names what the tables lack of their sources. */
   async findGaps(signal: AbortSignal): Promise<readonly { name: string; message: string }[]> {
     const schema = this.#schema;
-    const gaps = schema ? await this.#created.readGaps(schema, schema.tables, signal) : [];
+    const gaps = schema ? await this.#created.readAllGaps(schema, signal) : [];
     return gaps.map((gap) => ({ name: gap.name, message: this.#created.explain(gap) }));
   }
 

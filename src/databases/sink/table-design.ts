@@ -54,9 +54,13 @@ export interface CheckDesign {
 export interface ColumnDesign {
   readonly name: string;
   readonly type: string;
+  /** The type that a domain of PostgreSQL is based on. */
+  readonly baseType?: string | undefined;
   readonly default: ColumnDefault | undefined;
   /** The expression of a generated column. */
   readonly generated: string | undefined;
+  /** In MariaDB and MySQL, whether a generated column is not stored. */
+  readonly isVirtual?: boolean;
   /** In MariaDB and MySQL, what `modify` has to repeat between its name and its default. */
   readonly attributes?: string;
   /** Whether each update sets it to the present time. */

@@ -1,8 +1,8 @@
-// A created table beside its source, and the questions that each search for gaps asks about them.
+// A table of the target beside its source, and the questions that each search for gaps asks about them.
 import { type Converter, chooseConverter } from '../shared/converters.ts';
-import { hashText } from '../shared/sql-text.ts';
+import { hashText, list } from '../shared/sql-text.ts';
 import type { DialectName, SourceColumn, SourceTable, TableClause } from './schema.ts';
-import type { ColumnDesign, DesignSyntax, TableDesign } from './table-design.ts';
+import type { ColumnDesign, DesignSyntax, ForeignKeyDesign, TableDesign } from './table-design.ts';
 
 export interface TablePair {
   readonly from: SourceTable;
@@ -123,4 +123,20 @@ export function nameFor({ from }: TablePair, part: string): string {
   const name = `${from.mapping.target.split('.').at(-1)?.replaceAll('"', '')}_${part}`;
   if (Buffer.byteLength(name) <= MAX_NAME_BYTES) return name;
   return `${name.replace(/[^ -~]/g, '').slice(0, 46)}_${hashText(name)}`;
+}
+
+/** The key's definition. Its names are those in the target, and `parentSql` is quoted. */
+export function foreignKeyClause(
+  { dialect, quote }: DesignSyntax,
+  key: ForeignKeyDesign & { readonly name: string },
+  parentSql: string,
+): string {
+  const [onDelete, onUpdate] = key.actions ?? ['no action', 'no action'];
+  return [
+    `constraint ${quote(key.name)} foreign key (${list(key.columns, quote)})`,
+    ` references ${parentSql} (${list(key.parentColumns, quote)})`,
+    ` on delete ${onDelete} on update ${onUpdate}`,
+    dialect === 'mysql' ? '' : key.deferral,
+    dialect === 'postgres' ? key.validity : '',
+  ].join('');
 }

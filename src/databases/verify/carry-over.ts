@@ -47,7 +47,7 @@ export async function inspectTarget(
   shapes: readonly TableShape[],
 ): Promise<readonly CutOverFinding[]> {
   return [
-    ...(await attempt('created-tables', checkCreatedTables, access, shapes)),
+    ...(await attempt('definitions', checkDefinitions, access, shapes)),
     ...(await attempt('large-objects', checkLargeObjects, access, shapes)),
     ...(await attempt('views', checkViews, access, shapes)),
     ...(await attempt('foreign-keys', checkForeignKeys, access, shapes)),
@@ -116,7 +116,7 @@ async function advanceTable(
   return { sequences, findings };
 }
 
-async function checkCreatedTables({
+async function checkDefinitions({
   signal,
   sink,
 }: StreamAccess): Promise<readonly CutOverFinding[]> {
