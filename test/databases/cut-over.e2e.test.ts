@@ -20,7 +20,8 @@ for (const [source, target] of DIALECTS.flatMap((one) => DIALECTS.map((other) =>
       await to.run(`create table ${table} (${NUMBERED[target]}, v text)`);
       await from.run(`insert into ${table} (v) values ('a'), ('b'), ('c'), ('d');
       delete from ${table} where id > 2`);
-      const { rows, sequences } = await (await start([table])).cutOver(quiet);
+      const accept = source === 'mariadb' && target !== 'mariadb' ? ['collation'] : [];
+      const { rows, sequences } = await (await start([table])).cutOver({ ...quiet, accept });
       expect([rows, sequences]).toMatchObject([2, [{ table, column: 'id' }]]);
       await to.run(`insert into ${table} (v) values ('new')`);
       expect((await to.rows(`select max(id) from ${table}`))[0][0]).toBeGreaterThan(4);

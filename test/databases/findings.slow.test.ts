@@ -69,3 +69,36 @@ describe.skipIf(!has('mysql', 'postgres'))('text that ignores case only in the s
     expect(await namesOf(sync)).toEqual([]);
   });
 });
+
+test.skipIf(!has('postgres'))('each finding has a line, without control characters', async () => {
+  const table = (type) => `create table t (id ${type} primary key, "a\u001b" ${type})`;
+  const from = await open('postgres', table('serial'));
+  const sync = await streams.start(from, await open('postgres', table('int')), 'all');
+  const error = await sync.cutOver({ dryRun: true }).catch((each) => each);
+  const names = String(error).match(/^- \S+/gm);
+  expect(names).toEqual(['- numbering:t.id:', '- numbering:t.a\\u001b:']);
+  expect(error.stack).toContain(error.message);
+});
+
+test.each(['postgres', 'mysql'].filter((kind) => has(kind)))(
+  'one dry run names the grants for all sequences in %s',
+  async (kind) => {
+    const key = kind === 'mysql' ? 'int auto_increment' : 'serial';
+    const schema = `create table a (id ${key} primary key);
+      create table b (id ${key} primary key${kind === 'mysql' ? '' : ', n serial'})`;
+    const counters = 'alter table a auto_increment = 9; alter table b auto_increment = 9';
+    const from = await open(kind, kind === 'mysql' ? `${schema}; ${counters}` : schema);
+    const to = await open(kind, schema);
+    const role = await to.addRole();
+    await to.run(
+      kind === 'mysql'
+        ? `grant select, insert, update, delete, create on ${to.name}.* to ${role.name}`
+        : `create schema coxswain authorization ${role.name}; grant all on a, b to ${role.name}`,
+    );
+    const sync = await streams.start(from, role, 'all');
+    const error = await sync.cutOver({ dryRun: true }).catch((each) => each);
+    expect(error.code).toBe('ERR_SCHEMA');
+    await to.run(/grant .*/.exec(error.message)[0]);
+    expect(await namesOf(sync)).toEqual([]);
+  },
+);

@@ -47,7 +47,8 @@ test.skipIf(server === undefined || mariadb === undefined)(
         foreign key (customer) references customers (id));
       insert into customers (name) values ('Ann'), ('Bo');
       insert into orders (customer) values (2)`);
-    const printed = await run(blockWith('tables', 'cutOver('), {
+    const program = blockWith('tables', 'cutOver(').replace('= [];', "= ['collation'];");
+    const printed = await run(program, {
       MYSQL_URL: `mysql://${mariadb?.user}@${mariadb?.host}:${mariadb?.port}/coxswain_test_guide`,
       POSTGRES_URL: `postgres:///${pair.to.options.database}`,
     });

@@ -296,9 +296,10 @@ describe.skipIf(!has('mysql', 'postgres'))('a cutover from MariaDB with triggers
     await from.run(`grant all on t to ${name}`);
     const connect = () => mysql.createConnection({ ...mariadb, database: from.name, user });
     const application = (await connect()).on('error', () => undefined);
+    (await connect()).on('error', () => undefined);
     await application.query('insert into t values (2)');
     await from.run(STOP_MYSQL[0].replace("'app'@'%'", name));
-    for (const kill of await from.rows(STOP_MYSQL[1].replace('app', user))) await from.run(kill);
+    await from.run((await from.rows(STOP_MYSQL[1].replace('app', user))).join('\n'));
     await expect(application.query('delete from t')).rejects.toThrow();
     await expect(connect()).rejects.toThrow('locked');
     expect(await sync.cutOver(quiet)).toMatchObject({ rows: 2 });

@@ -1,10 +1,12 @@
 // The counter of a table's `auto_increment` column, and the sequences of MariaDB.
-import { CoxswainError } from '../../errors.ts';
 import {
   type FreeSequence,
+  type MovedSequences,
   maxOf,
+  NO_PERMISSION,
   NO_SUCH_SEQUENCE,
   type Numbering,
+  type SequenceObstacle,
   type SequenceValues,
 } from '../shared/database-probe.ts';
 import type { SqlConnection } from '../shared/sql-database.ts';
@@ -147,12 +149,11 @@ export async function advanceFreeMysqlSequence(
 
 export async function advanceMysqlSequences(
   connection: SqlConnection,
-  database: string,
   table: string,
   used: SequenceValues,
   isDryRun: boolean,
-): Promise<SequenceValues> {
-  const values = new Map<string, bigint>();
+): Promise<MovedSequences> {
+  const values = new Map<string, bigint | SequenceObstacle>();
   const sql = quoteMysqlName(table);
   for (const column of await readNumbered(connection, table)) {
     const { name, sequence } = column;
@@ -169,11 +170,8 @@ export async function advanceMysqlSequences(
     } catch (error) {
       if (errorNumberOf(error) !== DENIED) throw error;
       const grant = sequence === undefined ? `alter on ${sql}` : `select, insert on ${sequence}`;
-      const message = `${database}: this role cannot set the next ${name} of ${table}`;
-      throw new CoxswainError(
-        'ERR_SCHEMA',
-        `${message}: grant ${grant} to ${await readAccount(connection)}`,
-      );
+      const statement = `grant ${grant} to ${await readAccount(connection)}`;
+      values.set(name, { reason: NO_PERMISSION, statement });
     }
   }
   return values;

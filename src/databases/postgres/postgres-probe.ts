@@ -7,6 +7,7 @@ import type {
   KeyRange,
   KeyRanges,
   MaterializedView,
+  MovedSequences,
   Numbering,
   ProbedTable,
   RangeChecksum,
@@ -126,9 +127,9 @@ export class PostgresProbe implements DatabaseProbe {
     used: SequenceValues,
     isDryRun: boolean,
     signal: AbortSignal,
-  ): Promise<SequenceValues> {
+  ): Promise<MovedSequences> {
     return this.#withTable(BEGIN_WRITING, table, signal, (connection, catalog) =>
-      advanceSequences(connection, this.#database.label, catalog, used, isDryRun),
+      advanceSequences(connection, catalog, used, isDryRun),
     );
   }
 

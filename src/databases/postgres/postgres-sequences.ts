@@ -1,10 +1,12 @@
 // The sequences of PostgreSQL: those that number the columns of a table, and those of no column.
-import { CoxswainError } from '../../errors.ts';
 import {
   type FreeSequence,
+  type MovedSequences,
   maxOf,
+  NO_PERMISSION,
   NO_SUCH_SEQUENCE,
   type Numbering,
+  type SequenceObstacle,
   type SequenceValues,
 } from '../shared/database-probe.ts';
 import type { SqlConnection, SqlRows } from '../shared/sql-database.ts';
@@ -103,18 +105,18 @@ async function advance(
   sequence: Sequence,
   used: readonly (bigint | undefined)[],
   isDryRun: boolean,
-): Promise<bigint | string> {
+): Promise<bigint | SequenceObstacle> {
   const { canSet, end, isCyclic, role, sign, sql } = sequence;
   if (!canSet) {
-    const grant = `grant select, update on sequence ${sql} to ${role}`;
-    return `this role cannot set the sequence ${sql}: ${grant}`;
+    const statement = `grant select, update on sequence ${sql} to ${role}`;
+    return { reason: NO_PERMISSION, statement };
   }
   const taken = await readLast(connection, sequence);
   const wanted = (maxOf([taken, ...used].map((each) => each && each * sign)) ?? 0n) * sign;
   if (wanted === taken) return taken;
   if (wanted * sign > end * sign) {
     const statement = `alter sequence ${sql} as bigint no minvalue no maxvalue`;
-    return isCyclic ? taken : `${sql} ends before ${wanted}: ${statement}`;
+    return isCyclic ? taken : { reason: `${sql} ends before ${wanted}`, statement };
   }
   if (isDryRun) return wanted;
   await connection.query('select setval($1::regclass, $2::bigint)', [sql, `${wanted}`]);
@@ -134,12 +136,11 @@ export async function readSequences(
 
 export async function advanceSequences(
   connection: SqlConnection,
-  database: string,
   { columns, oid, sql }: CatalogTable,
   used: SequenceValues,
   isDryRun: boolean,
-): Promise<SequenceValues> {
-  const values = new Map<string, bigint>();
+): Promise<MovedSequences> {
+  const values = new Map<string, bigint | SequenceObstacle>();
   for (const [column, ...fields] of (await connection.query(OF_TABLE, [oid])).rows) {
     const [name, sequence] = [String(column), sequenceOf(fields)];
     // A default such as 'INV-' || nextval(…) leaves only the source's sequence to go by.
@@ -147,9 +148,7 @@ export async function advanceSequences(
     const extreme = `trunc(${sequence.sign > 0n ? 'max' : 'min'}(${quoteName(name)})::numeric)`;
     const inRows = isNumber ? (await connection.query(`select ${extreme} from ${sql}`)).rows : [];
     const taken = [used.get(name), maxOf(inRows.flat())];
-    const last = await advance(connection, sequence, taken, isDryRun);
-    if (typeof last === 'string') throw new CoxswainError('ERR_SCHEMA', `${database}: ${last}`);
-    values.set(name, last);
+    values.set(name, await advance(connection, sequence, taken, isDryRun));
   }
   return values;
 }
@@ -173,5 +172,5 @@ export async function advanceFreeSequence(
   const [row] = (await connection.query(BY_NAME, [schema ?? null, name])).rows;
   if (row === undefined) return NO_SUCH_SEQUENCE;
   const result = await advance(connection, sequenceOf(row), [last], isDryRun);
-  return typeof result === 'string' ? result : undefined;
+  return typeof result === 'bigint' ? undefined : `${result.reason}: ${result.statement}`;
 }

@@ -35,6 +35,15 @@ export interface KeyRanges {
 /** The last number that was given out, by column. */
 export type SequenceValues = ReadonlyMap<string, bigint>;
 
+/** Why a sequence cannot be moved, and the statement that changes that. */
+export interface SequenceObstacle {
+  readonly reason: string;
+  readonly statement: string;
+}
+
+/** Where each sequence stands, or why it cannot be moved, by column. */
+export type MovedSequences = ReadonlyMap<string, bigint | SequenceObstacle>;
+
 /** The state of a sequence or a counter. */
 export interface Numbering {
   /** The last number that was given out; undefined if there is none, or if it cannot be read. */
@@ -82,7 +91,7 @@ export interface DatabaseProbe {
     used: SequenceValues,
     isDryRun: boolean,
     signal: AbortSignal,
-  ): Promise<SequenceValues>;
+  ): Promise<MovedSequences>;
   readFreeSequences?(signal: AbortSignal): Promise<readonly FreeSequence[]>;
   /** Moves the sequence of that name forward. Returns the reason if that is not possible. */
   advanceFreeSequence?(
@@ -116,4 +125,5 @@ export function maxOf(values: readonly (bigint | string | null | undefined)[]): 
   );
 }
 
+export const NO_PERMISSION = 'this role lacks a permission';
 export const NO_SUCH_SEQUENCE = 'the target has no such sequence';

@@ -37,7 +37,7 @@ export function caseGap(facts: DesignFacts): DesignGap | undefined {
   const problem = `${fact}, but the source does not; ${advice}`;
   const gap = { name: 'collation', problem, isCertain: false };
   if (!syntax.canAlter)
-    return { ...gap, statement: undefined, clause: { sql: changes.join('\n') } };
+    return { ...gap, statement: undefined, clause: { sql: changes.join(';\n') } };
   const keys = findLinks(syntax, strict);
   const script = [
     ...(syntax.dialect === 'postgres' ? ['create extension if not exists citext'] : []),

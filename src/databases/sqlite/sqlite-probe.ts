@@ -6,6 +6,7 @@ import { CoxswainError } from '../../errors.ts';
 import {
   type DatabaseProbe,
   type ForeignKeyCheck,
+  type MovedSequences,
   maxOf,
   type Numbering,
   type ProbedTable,
@@ -70,7 +71,7 @@ export class SqliteProbe implements DatabaseProbe {
     used: SequenceValues,
     isDryRun: boolean,
     signal: AbortSignal,
-  ): Promise<SequenceValues> {
+  ): Promise<MovedSequences> {
     return inSqlite(this.#database, 'write', { clock: this.#clock, signal }, (connection) => {
       const counter = readCounter(connection, name);
       if (counter === undefined) return new Map();

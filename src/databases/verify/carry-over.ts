@@ -9,6 +9,7 @@ import {
   type FreeSequence,
   NO_SUCH_SEQUENCE,
   type SchemaObject,
+  type SequenceObstacle,
 } from '../shared/database-probe.ts';
 import { SqlSink } from '../sink/sql-sink.ts';
 import { bothSides, type StreamAccess } from './stream-access.ts';
@@ -36,6 +37,13 @@ export interface CarriedOver {
   readonly findings: readonly CutOverFinding[];
 }
 
+/** `column` is the target's, with its table. */
+type StuckSequence = SequenceObstacle & { readonly column: string };
+
+interface AdvancedTable extends CarriedOver {
+  readonly stuck: readonly StuckSequence[];
+}
+
 type TargetCheck = (
   access: StreamAccess,
   shapes: readonly TableShape[],
@@ -60,14 +68,25 @@ export async function advanceSequences(
   shapes: readonly TableShape[],
   isDryRun: boolean,
 ): Promise<CarriedOver> {
-  const parts: CarriedOver[] = [];
+  const parts: AdvancedTable[] = [];
   for (const shape of shapes) parts.push(await advanceTable(access, shape, isDryRun));
+  refuseStuck(parts.flatMap(({ stuck }) => stuck));
   const advanceFree = () => advanceFreeSequences(access, shapes, isDryRun);
   const free = await attempt('sequences', advanceFree, access, shapes);
   return {
     sequences: parts.flatMap(({ sequences }) => sequences),
     findings: [...parts.flatMap(({ findings }) => findings), ...free],
   };
+}
+
+/** This is no finding, because the application's inserts would get numbers that are in use. */
+function refuseStuck(stuck: readonly StuckSequence[]): void {
+  if (stuck.length === 0) return;
+  const all = (field: keyof StuckSequence, separator: string) =>
+    [...new Set(stuck.map((each) => each[field]))].join(separator);
+  const fact = `the target's next value cannot be set for ${all('column', ', ')}`;
+  const message = `${fact}, because ${all('reason', ' and ')}: ${all('statement', '; ')}`;
+  throw new CoxswainError('ERR_SCHEMA', `sync.cutOver: ${message}`);
 }
 
 /** A check that a database refuses is a finding too. */
@@ -86,8 +105,8 @@ async function advanceTable(
   { mappings, probes: { source, target }, signal }: StreamAccess,
   shape: TableShape,
   isDryRun: boolean,
-): Promise<CarriedOver> {
-  if (target === undefined) return { sequences: [], findings: [] };
+): Promise<AdvancedTable> {
+  if (target === undefined) return { sequences: [], findings: [], stuck: [] };
   const [from, to] = bothSides(shape, mappings);
   const inSource = await source?.readSequences(from, signal);
   // A target may spell a column in another case than the source does.
@@ -111,9 +130,13 @@ async function advanceTable(
       add(`${fact}, so the target may use a number again: ${numbering.grant}`);
     } else if (numbering.last !== undefined) used.set(column, numbering.last);
   }
-  const moved = [...(await target.advanceSequences(to, used, isDryRun, signal))];
-  const sequences = moved.map(([column, last]) => ({ table: shape.name, column, last: `${last}` }));
-  return { sequences, findings };
+  const sequences: SequencePosition[] = [];
+  const stuck: StuckSequence[] = [];
+  for (const [column, last] of await target.advanceSequences(to, used, isDryRun, signal)) {
+    if (typeof last === 'bigint') sequences.push({ table: shape.name, column, last: `${last}` });
+    else stuck.push({ ...last, column: `${to.name}.${column}` });
+  }
+  return { sequences, findings, stuck };
 }
 
 async function checkDefinitions({

@@ -1,7 +1,7 @@
 // `sync.cutOver`: makes sure that an application can move from the source to the target.
 
 import type { RowKey, TableShape } from '../../contracts/index.ts';
-import { CoxswainError } from '../../errors.ts';
+import { CoxswainError, printable } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
 import {
   BOOLEAN,
@@ -185,10 +185,21 @@ async function finish(
   return outcome.value;
 }
 
+/**
+ * The constructor of an error escapes line breaks, so the list is added afterwards. Each of its
+ * lines begins with a dash or is indented, and so cannot pass for a line of a log.
+ */
 function incomplete(findings: readonly CutOverFinding[]): CoxswainError {
-  const lines = findings.map(({ message, name }) => `\n- ${name}: ${message}`).join('');
   const remedy = 'Correct each finding, or pass its name in the option accept';
-  return refusal(`the target is not complete. ${remedy}.${lines}`, false, { findings });
+  const error = refusal(`the target is not complete. ${remedy}.`, false, { findings });
+  const items = findings.map(({ message, name }) => {
+    const lines = message.split(/(?<=[:;])\n/).map(printable);
+    return `\n- ${printable(name)}: ${lines.join('\n    ')}`;
+  });
+  const { message: start, stack } = error;
+  error.message = start + items.join('');
+  if (stack !== undefined) error.stack = stack.replace(start, () => error.message);
+  return error;
 }
 
 function textOf({ key, table }: RowKey): string {
