@@ -26,6 +26,7 @@ export function erase(state: KvState, after: string | undefined): Pruned {
     retention.cut(history, revision, 1);
     if (rows.table.isDeleted(history.id)) retention.prune(history.id);
   }
+  if (last === undefined) retention.forgetEmptyNamespaces();
   return { removed: before - countAll(), ...(last !== undefined && { after: last }) };
 }
 

@@ -48,23 +48,15 @@ function listNamespaces(
   { after, limit, only }: HousekeepingOf<'namespaces'>,
 ): Pick<KvAnswer, 'more' | 'namespaces'> {
   const namespaces: NamespaceInfo[] = [];
-  for (const name of only === undefined ? namesAfter(state, after) : sortedAfter(only, after)) {
+  const names =
+    only === undefined ? state.histories.namespacesAfter(after) : sortedAfter(only, after);
+  for (const name of names) {
     const keys = state.writer.sizeOf(name);
     if (keys === 0 || name === JOBS_NAMESPACE || INTERNAL_NAMESPACES.includes(name)) continue;
     if (namespaces.length >= Math.min(limit, MAX_NAMESPACES)) return { namespaces, more: true };
     namespaces.push({ name, keys });
   }
   return { namespaces, more: false };
-}
-
-/** Jumps from one namespace to the next in the index: `0` is the character after `/`. */
-function* namesAfter({ histories }: KvState, after: string | undefined): Generator<string> {
-  for (let last = after; ; ) {
-    const [first] = histories.entriesFrom(last === undefined ? '' : `${last}0`);
-    if (first === undefined) return;
-    last = first[0].slice(0, first[0].indexOf('/'));
-    yield last;
-  }
 }
 
 /** Sorts as the index does, where each name ends with `/`. */

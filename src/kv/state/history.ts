@@ -80,6 +80,16 @@ export class Histories {
     for (const history of this.values(from)) yield [this.#rows.latest(history.id).name, history];
   }
 
+  /** Jumps from one namespace to the next in the index: `0` is the character after `/`. */
+  *namespacesAfter(after: string | undefined): Generator<string, void, undefined> {
+    for (let last = after; ; ) {
+      const [first] = this.entriesFrom(last === undefined ? '' : `${last}0`);
+      if (first === undefined) return;
+      last = first[0].slice(0, first[0].indexOf('/'));
+      yield last;
+    }
+  }
+
   /** Like `entriesFrom`, but it may leave out keys that do not exist at `revision`, or now. */
   *candidatesFrom(
     from: string,

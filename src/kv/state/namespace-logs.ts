@@ -52,6 +52,7 @@ export class NamespaceLogs {
   readonly #logs = new Map<string, NamespaceLog>();
   /** The floor of the namespaces that are not in `#floors`. Undefined before machine version 18. */
   #base: number | undefined;
+  /** After `forgetEmpty`, some of these are below the base. */
   #floors = new Map<string, number>();
   #size = 0;
   /** What a snapshot has brought, until `rebuild`. */
@@ -115,11 +116,39 @@ export class NamespaceLogs {
 
   /** Like `raise`, for all namespaces. `revision` must have left the change log. */
   raiseAll(revision: number): readonly number[] {
-    if (this.#base === undefined || revision <= this.#base) return [];
+    if (this.#base === undefined) return [];
     const ids = this.#keeping().flatMap(([name]) => this.raise(name, this.endOf(name, revision)));
-    this.#base = revision;
-    this.#floors = new Map([...this.#floors].filter(([, floor]) => floor > revision));
+    const base = Math.max(this.#base, revision);
+    const raised = [...this.#floors].map(([name, at]) => [name, Math.max(at, revision)] as const);
+    this.#base = base;
+    this.#floors = new Map(raised.filter(([, floor]) => floor !== base));
     return ids;
+  }
+
+  /**
+   * Forgets the names of the namespaces that have no versions. The base takes over their floors, or
+   * their past would read as empty. The `stored` namespaces keep their floors, unless they are too
+   * many. Returns the keys to prune.
+   */
+  forgetEmpty(
+    isEmpty: (namespace: string) => boolean,
+    stored: Iterable<string>,
+  ): readonly number[] {
+    if (this.#base === undefined) return [];
+    let base = this.#base;
+    for (const [name, floor] of this.#floors) {
+      if (!isEmpty(name)) continue;
+      this.#floors.delete(name);
+      base = Math.max(base, floor);
+    }
+    if (base === this.#base) return [];
+    for (const name of stored) {
+      const floor = this.floorOf(name);
+      if (floor !== undefined) this.#floors.set(name, floor);
+      if (this.#floors.size > MAX_FLOORS) return this.raiseAll(base);
+    }
+    this.#base = base;
+    return [];
   }
 
   /** Returns the keys to prune, so that the namespace has at most `count` writes in both logs. */
@@ -149,7 +178,8 @@ export class NamespaceLogs {
   /** Returns the keys to prune, after the lower half of too many floors has become the base. */
   limitFloors(): readonly number[] {
     if (this.#floors.size <= MAX_FLOORS) return [];
-    return this.raiseAll(Float64Array.from(this.#floors.values()).sort()[MAX_FLOORS / 2] as number);
+    const median = Float64Array.from(this.#floors.values()).sort()[MAX_FLOORS / 2] as number;
+    return this.raiseAll(Math.max(median, this.#base ?? 0));
   }
 
   /** The end of the transaction of a revision that has left the change log, if that matters. */

@@ -71,9 +71,46 @@ test('erase removes the values before each deletion, and only those namespaces l
   expect(earlier.versions).toMatchObject([{ version: 1 }]);
 });
 
+function empty(site, namespace) {
+  fill(site, namespace, 1);
+  site.apply({ type: 'write', writes: [{ namespace, key: 'k', delete: true }] });
+  for (let from = {}; from; ) {
+    const { after } = site.apply({ type: 'erase', ...from });
+    from = after && { after };
+  }
+}
+
+test('the past of an erased namespace is refused, and the others keep theirs', async () => {
+  const site = await TestMachine.create({ keepRevisions: 20, keepVersions: 1 });
+  fill(site, 'other', 2);
+  empty(site, 'gone');
+  fill(site, 'gone', 1);
+  expect([3, 4].map((revision) => listAt(site, 'gone', revision))).toEqual([undefined, []]);
+  expect(listAt(site, 'other', 1)).toEqual([1]);
+  site.apply({ type: 'compact', revision: 2 });
+  expect([1, 2].map((revision) => listAt(site, 'other', revision))).toEqual([undefined, [2]]);
+  expect(listAt(site, 'gone', 3)).toBeUndefined();
+});
+
+test('among too many namespaces, an erased one ends the undo of all', async () => {
+  const site = await TestMachine.create({ keepRevisions: 100_000, keepVersions: 1 });
+  for (let at = 0; at <= 16_384; at++) fill(site, `tenant ${at}`, 1);
+  empty(site, 'gone');
+  const { revision } = site.machine;
+  fill(site, 'other', 1);
+  expect(listAt(site, 'gone', revision - 1)).toBeUndefined();
+  expect(listAt(site, 'tenant 0', revision - 1)).toBeUndefined();
+  expect(listAt(site, 'tenant 0', revision)).toEqual([1]);
+});
+
 function commandOf(draw, { machine }) {
   const namespace = draw.pick(NAMESPACES);
-  if (draw.chance(0.01)) return { type: 'erase' };
+  if (draw.chance(0.03)) return { type: 'erase' };
+  if (draw.chance(0.03)) {
+    const keys = ['p', 'q', 'r', 's'].flatMap((key) => [`${key}0`, `${key}1`]);
+    const writes = keys.map((key) => ({ namespace, key, delete: true, ifExists: true }));
+    return { type: 'write', writes };
+  }
   if (draw.chance(0.01)) return { type: 'prune', namespace, policy: { maxVersions: 1 } };
   if (draw.chance(0.01))
     return { type: 'compact', revision: draw.integer(1, machine.revision + 1) };
