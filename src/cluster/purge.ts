@@ -7,9 +7,9 @@ import type { Cluster } from './cluster.ts';
 
 /**
  * Removes what the members still have of the data that was deleted before this call: deleted keys,
- * log files, snapshots, the results that sessions keep, the values in patches, and copies of old
- * states. Resolves when every member has finished. Backups are not changed. A worker needs the
- * token of an admin.
+ * log files, snapshots, the results that sessions keep, the values in patches, the errors of jobs,
+ * and copies of old states. Resolves when every member has finished. Backups are not changed. A
+ * worker needs the token of an admin.
  *
  * Rejects with ERR_INVALID_OPTION, ERR_CONDITION (a machine needs a repair), ERR_QUEUE_FULL (an
  * earlier purge is still running), ERR_VERSION_UNSUPPORTED, ERR_ACCESS_DENIED, or like a write.

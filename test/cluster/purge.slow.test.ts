@@ -110,6 +110,45 @@ describe('a purge', () => {
     expect(JSON.stringify(undo.body)).toContain('a purge has removed the values of patch 1');
   });
 
+  test("removes the earlier versions of the library's own records, and nobody's undo", async () => {
+    const { a, dataOf, wallet } = await members('a');
+    await wallet.erase('dee');
+    const { revision } = await a.keys('flags').set('beta', 1);
+    await a.keys('flags').set('beta', 2);
+    for (const namespace of ['.cluster', '.jobs', '.sync', '.tables']) {
+      for (const text of [SECRET, 'later']) await a.keys(namespace).set('record', text);
+    }
+    await purge(a);
+    expect(filesWith(SECRET, dataOf('a'))).toEqual([]);
+    expect((await a.keys('flags').get('beta', { revision })).content).toBe(1);
+  });
+
+  test('removes the error of the last run of a job, also of a retired one', async () => {
+    const { a, dataOf, url, wallet } = await members('a');
+    await wallet.erase('dee');
+    const jobs = ['mail', 'retired'].map((name) =>
+      a.every(name, 100, () => Promise.reject(new Error(`550 ${SECRET}`))),
+    );
+    const errors = async () => (await a.jobs()).map(({ lastRun }) => lastRun?.error);
+    await expect.poll(errors, PATIENTLY).toEqual([`550 ${SECRET}`, `550 ${SECRET}`]);
+    await Promise.all(jobs.map((job) => job.stop()));
+    const flags = ['--url', url, '--token', ADMIN];
+    expect((await cli('delete', '.cluster/schedules/retired', ...flags)).code).toBe(0);
+    expect((await cli('purge', ...flags)).code).toBe(0);
+    expect(filesWith(SECRET, dataOf('a'))).toEqual([]);
+    const lastRun = { result: 'failed', error: 'a purge has removed the text of this error' };
+    expect(await a.jobs()).toMatchObject([{ name: 'mail', lastRun }]);
+  });
+
+  test('removes the name of an emptied namespace', async () => {
+    const { a, dataOf, wallet } = await members('a');
+    await wallet.erase('dee');
+    await a.keys(`customer.${SECRET}`).set('address', 1);
+    await a.keys(`customer.${SECRET}`).delete('address');
+    await purge(a);
+    expect(filesWith(SECRET, dataOf('a'))).toEqual([]);
+  });
+
   test('answers the retry of an earlier command with ERR_RESULT_LOST', async () => {
     const { a } = await members('a');
     const name = { session: await a.node.relay.open({}), sequence: 1, floor: 0 };
@@ -178,6 +217,7 @@ describe('a purge', () => {
     for (const keys of ['users', ['.cluster'], ['a/b'], ['users', 'usres']]) {
       await expect(purge(a, { keys })).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' });
     }
+    await expect(purge(a, { keys: ['.cluster'] })).rejects.toThrow("'.cluster' is internal");
     await expect(purge(a, { key: 'users' })).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' });
     expect(await purge(a, { keys: ['users'] })).toMatchObject({ pinnedVersions: 1 });
   });

@@ -314,7 +314,11 @@ export const IMPORT_TABLE: ImportTable = {
     ],
   },
   'kv/job-status': { imports: [], types: ['contracts', 'kv', 'versions'], packages: [] },
-  'kv/purge': { imports: ['host', 'kv', ...LEAVES], types: ['contracts'], packages: [] },
+  'kv/purge': {
+    imports: ['host', 'kv', 'kv/job-status', ...LEAVES],
+    types: ['contracts', 'versions'],
+    packages: [],
+  },
   http: {
     imports: [
       'config',

@@ -54,6 +54,7 @@ function linesOf(result: PurgeResult, keys: readonly string[] | undefined): read
       : `The purge at entry ${index} has removed from ${who}:`,
     '  the log, earlier snapshots, the results that sessions keep, and the values in patches',
     '  the data in the results of idempotency keys, whose repeats then fail with ERR_RESULT_LOST',
+    '  the errors of the runs of jobs',
     `  deleted keys${keys ? `, and the earlier versions of the keys in ${keys.join(', ')}` : ''}`,
     ...directories.map(({ member, path }) => `  ${path} on ${member}`),
     ...(index === 0 && members.length > 1

@@ -251,7 +251,7 @@ function checkCondition(principal: Principal, condition: Condition): void {
 }
 
 function isListOfJobs({ namespace, prefix }: KvQuery & { readonly type: 'list' }): boolean {
-  return namespace === '.cluster' && prefix === 'schedules/';
+  return namespace === '.cluster' && (prefix === 'schedules/' || prefix === 'runs/');
 }
 
 function firstSegment(name: string): string {

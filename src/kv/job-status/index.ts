@@ -11,4 +11,4 @@ export {
   runRecordIn,
   type StoredSchedule,
 } from './records.ts';
-export type { JobStatus } from './status.ts';
+export { type JobStatus, jsonIn } from './status.ts';

@@ -59,7 +59,7 @@ function scheduleIn(text: string): Pick<JobStatus, 'schedule' | 'timeZone'> {
   return { schedule: text.slice(0, at), timeZone: text.slice(at + 1) };
 }
 
-function jsonIn(version: Version | undefined): unknown {
+export function jsonIn(version: Version | undefined): unknown {
   const content = version?.content;
   if (content === undefined || content.length > MAX_RECORD_BYTES) return undefined;
   try {

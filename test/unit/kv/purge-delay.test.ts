@@ -7,7 +7,7 @@ test('a purge names the member for which it waits, once', async () => {
   const clock = new ManualClock();
   const members = [7, 0].map((index, at) => ({ member: 'ac'[at], index, directories: [] }));
   const proposer = {
-    read: async () => ({ members, erases: true }),
+    read: async () => ({ members, erases: true, versions: [] }),
     propose: async () => ({ index: 7, result: { ok: true } }),
   };
   const delays: string[] = [];
