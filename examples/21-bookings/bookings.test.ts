@@ -24,7 +24,7 @@ test('a hold keeps its seat for ten minutes', async () => {
   await expect(clock.run(shop.hold(other))).rejects.toMatchObject({ code: 'SEAT_TAKEN' });
   await clock.advance(2000);
   await clock.run(shop.hold(other));
-  expect(await clock.run(shop.page())).toEqual([['b2', { ...other, status: 'held' }]]);
+  expect(await clock.run(shop.page())).toMatchObject([['b2', { ...other, status: 'held' }]]);
 });
 
 test('a payment is tried again with the same key, and then a mail goes out', async () => {
@@ -49,6 +49,36 @@ test('a declined card frees its seat', async () => {
   await clock.run(shop.buy(ANN));
   await clock.advance(100);
   expect(await clock.run(shop.page())).toEqual([]);
+});
+
+test('a new hold after a declined card also lasts ten minutes', async () => {
+  const { clock, cluster, shop } = await openShop();
+  cluster.consume('shop', 'charge', () => Promise.reject(new FinalError('declined')));
+  await clock.advance(540_000);
+  await clock.run(shop.buy(ANN));
+  await clock.advance(100);
+  await clock.run(shop.hold(ANN));
+  await clock.advance(599_000);
+  expect(await clock.run(shop.booking('b1'))).toMatchObject({ status: 'held' });
+});
+
+// A restored cluster may know nothing of the first payment, like a new cluster.
+test('a repeated booking has the same IDs in any cluster, and no other has them', async () => {
+  async function idsOf(order: typeof ANN, holds = 1) {
+    const { clock, cluster, shop } = await openShop();
+    const ids: string[] = [];
+    cluster.consume('shop', 'charge', (_, { id }) => String(ids.push(id)));
+    cluster.consume('shop', 'mail', (_, { id }) => ids.push(id));
+    for (let at = 0; at < holds; at++) await clock.run(shop.hold(order));
+    await clock.run(shop.buy(order));
+    await clock.advance(100);
+    return ids;
+  }
+  const order = { ...ANN, id: 'für Ann', seat: '2B' };
+  const [charge, mail] = await idsOf(order);
+  expect(await idsOf(order, 2)).toEqual([charge, mail]);
+  expect(await idsOf({ ...order, user: 'bob' })).not.toContain(charge);
+  expect(await idsOf({ ...order, seat: '3C' })).not.toContain(charge);
 });
 
 test('the second release finds a booking that was being paid in the first', async () => {

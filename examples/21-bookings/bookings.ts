@@ -1,4 +1,5 @@
 // A booking service: holds that expire, a payment and a mail, a search, pages, and a report.
+import { createHash } from 'node:crypto';
 import {
   defineMachine,
   type GivenContext,
@@ -11,7 +12,8 @@ import {
 import type { Cluster } from 'coxswain/cluster';
 
 export type Order = { id: string; user: string; seat: string; email: string; cents: number };
-export type Booking = Order & { status: 'held' | 'paying' | 'paid'; receipt?: string };
+type Status = 'held' | 'paying' | 'paid';
+export type Booking = Order & { status: Status; timer?: number; receipt?: string };
 type Purchase = { id: string; user: string; traceparent?: string | undefined };
 export type Charge = Order & Purchase;
 export type Mail = { to: string; text: string };
@@ -28,22 +30,30 @@ const refusal = (code: string, message: string) => Object.assign(new Error(messa
 const isTaken = ({ bookings }: State, seat: string) =>
   [...bookings.range({ index: 'seat', equals: [seat] })].length > 0;
 
+// The client chooses all of these, so a booking that it repeats after a restore is charged once.
+// The payment service may also remember a decline, so another card needs a new booking id.
+function messageId(name: string, { id, seat, user }: Order) {
+  const hash = createHash('sha256').update(JSON.stringify([user, id, seat]));
+  return `${name}/${hash.digest('hex')}`;
+}
+
 // All commands are idempotent, so a client may retry a request that got no answer.
 function hold({ bookings }: State, order: Order, { after }: GivenContext) {
   const known = bookings.get(order.id);
   if (known?.user === order.user && known.seat === order.seat) return;
   if (known !== undefined) throw refusal('ID_TAKEN', `another booking has the id ${order.id}`);
   if (isTaken({ bookings }, order.seat)) throw refusal('SEAT_TAKEN', `seat ${order.seat} is taken`);
-  bookings.set(order.id, { ...order, status: 'held' });
-  after(HOLD_MS, 'expire', order.id);
+  bookings.set(order.id, { ...order, status: 'held', timer: after(HOLD_MS, 'expire', order.id) });
 }
 
-function buy({ bookings }: State, { id, traceparent, user }: Purchase, { enqueue }: GivenContext) {
+function buy({ bookings }: State, { id, traceparent, user }: Purchase, context: GivenContext) {
   const booking = bookings.get(id);
   if (booking?.user !== user) throw refusal('NOT_FOUND', `you have no booking ${id}`);
   if (booking.status !== 'held') return;
-  bookings.set(id, { ...booking, status: 'paying' });
-  enqueue('charge', { ...booking, traceparent });
+  const { timer, ...order } = booking;
+  context.cancel(timer);
+  bookings.set(id, { ...order, status: 'paying' });
+  context.enqueue('charge', { ...order, traceparent }, { id: messageId('charge', order) });
 }
 
 function importSold({ bookings }: State, orders: Order[]) {
@@ -68,7 +78,8 @@ const outbox = {
         booking.status = 'paid';
         booking.receipt = result;
       });
-      context.enqueue('mail', { to: input.email, text: `Seat ${input.seat} is yours.` });
+      const mail = { to: input.email, text: `Seat ${input.seat} is yours.` };
+      context.enqueue('mail', mail, { id: messageId('mail', input) });
     },
     // After any other error the card may have been charged, so the seat stays taken.
     failed({ bookings }: State, { error, input }: MessageFailed<Charge>, context: GivenContext) {
