@@ -214,3 +214,19 @@ test.each([
   await deploy('a', reviews({ previous: reviews(), migrate }));
   expect(await run(box('a').all())).toEqual([2, rows]);
 });
+
+test.each([
+  ['the index', {}, 'declare the index as null'],
+  ['its uniqueness', { email: 'email' }, 'declare the index with unique: false'],
+])('after a rollback, a duplicate says how to remove %s', async (_, indexes, remedy) => {
+  const { box, clock, deploy, failureOf, lead, run } = await openShop({}, shopWith(indexes));
+  await run(box('w1').put(['cy', 'c@x']));
+  await deploy('b', shopWith(EMAIL));
+  await lead('b');
+  await clock.advance(600);
+  const duplicate = () => failureOf(box('w1').put(['eve', 'b@x']));
+  expect((await duplicate()).message).toMatch(/as another entry$/);
+  await lead('a');
+  const message = expect.stringContaining(remedy);
+  expect(await duplicate()).toMatchObject({ code: 'ERR_CONDITION', uniqueIndex: 'email', message });
+});

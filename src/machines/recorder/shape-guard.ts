@@ -16,6 +16,8 @@ export interface IndexGuard {
   adviceOn(field: string | null, name: string | null): string;
   /** The names of the map's indexes that are declared as unique, and are not stored like that. */
   pendingUnique(field: string | null): readonly (string | null)[];
+  /** How to get rid of a stored unique index. Undefined if this build declares it as unique. */
+  adviceOnUnique(field: string | null, name: string): string | undefined;
   /** The error that makes a step wait, if the leader is about to replace or drop this index. */
   outgoing(field: string | null, name: string | null): Error | undefined;
 }

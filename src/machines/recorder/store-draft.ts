@@ -148,16 +148,22 @@ export class StoreDraft implements TableDraft, UsedStore {
     return own ?? store.indexes?.find(name);
   }
 
-  /** A unique index that this build no longer declares must not be broken, nor refuse a write. */
+  /** A unique index that this build drops or replaces must not be broken, nor refuse a write. */
   #checkStored(indexes: MapIndexes, source: Buffer, start: number): void {
     const place = this.#flushed.find(source, start);
     try {
       indexes.check(source, start, place?.page.sequenceAt(place.slot));
     } catch (error) {
-      const name = error instanceof CoxswainError ? error.uniqueIndex : undefined;
-      if (name !== undefined)
-        this.#access.miss(this.#access.shape?.indexes.outgoing(this.#field, name));
-      throw error;
+      if (!(error instanceof CoxswainError) || error.uniqueIndex === undefined) throw error;
+      const { code, message, uniqueIndex } = error;
+      const guard = this.#access.shape?.indexes;
+      this.#access.miss(guard?.outgoing(this.#field, uniqueIndex));
+      const advice = guard?.adviceOnUnique(this.#field, uniqueIndex);
+      if (advice === undefined) throw error;
+      throw new CoxswainError(code, `${message}. ${advice}`, {
+        outcome: 'not-applied',
+        uniqueIndex,
+      });
     }
   }
 

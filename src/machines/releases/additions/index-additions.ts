@@ -181,6 +181,15 @@ export class IndexAdditions implements IndexGuard {
       : 'Declare it in state';
   }
 
+  adviceOnUnique(field: string | null, name: string): string | undefined {
+    const declared = find(this.#declared.indexes, field, name);
+    if (declared?.index[2]) return undefined;
+    return (
+      'This build does not declare that rule, but a rollback keeps it. To allow duplicates, ' +
+      `declare the index ${declared ? 'with unique: false' : 'as null'} in state`
+    );
+  }
+
   pendingUnique(field: string | null): readonly (string | null)[] {
     if (this.#gaps.length === 0) return NONE;
     const gaps = this.#gaps.filter((gap) => gap.field === field && gap.index[2]);
