@@ -24,7 +24,10 @@ export COXSWAIN_BACKUP_LOG_EVERY_MS=10000
 # export COXSWAIN_REPLICATE=prod.shop,prod.stock
 
 # Each caller takes a file descriptor. Node.js raises its limit to this one.
-[ "$(ulimit -Hn)" = unlimited ] || [ "$(ulimit -Hn)" -ge 65536 ] || ulimit -n 65536
+[ "$(ulimit -Hn)" = unlimited ] || [ "$(ulimit -Hn)" -ge 65536 ] || ulimit -n 65536 2>/dev/null ||
+  echo "This host allows only $(ulimit -Hn) open files. For more callers, raise its hard limit." >&2
 
+# For machines of your own, add --machines FILE below. A token that calls the machine shop, or runs
+# the job shop/invoices, needs a grant for the namespace shop in tokens.json.
 # Without npx in between, SIGTERM reaches the member.
 exec node_modules/.bin/coxswain serve --edit --cert "/etc/coxswain/cert.pem" --key "/etc/coxswain/key.pem"

@@ -158,6 +158,7 @@ export const restore: CliCommand = {
       'If your own program calls openCluster, start that program with these variables instead:',
       `  COXSWAIN_DATA=${shellWord(data)} COXSWAIN_NAME=${shellWord(cluster)} ` +
         `COXSWAIN_MEMBERS=${shellWord(`${id}=${address}`)}`,
+      'With several members, use your usual list instead. Start the others with empty directories.',
       'To replace a site or a hub, keep its COXSWAIN_SITE, COXSWAIN_PEERS and COXSWAIN_DEVICES.',
       'A hub, or a site at a point in time, then syncs only after: npx coxswain peers resume',
       'Outbox messages that were pending will be sent again. On a test copy, start no consumers.',
