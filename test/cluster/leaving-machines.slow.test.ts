@@ -3,6 +3,7 @@ import { defineMachine, LargeMap } from 'coxswain';
 import { expect, test } from 'vitest';
 import { withKeysVersion } from '../support/cluster/earlier-keys.ts';
 import { operated } from '../support/cluster/operated.ts';
+import { expectAlert, metricsPage } from '../support/scrapes.ts';
 
 const meter = defineMachine({ state: () => ({ used: 0 }), commands: { use: (it) => ++it.used } });
 const trials = defineMachine({
@@ -41,6 +42,7 @@ test.each([
   // Only the members without the code hand the data on.
   for (const id of 'abc') await deploy(id, earlier, { emptyDisk: true });
   for (const id of 'abc') expect(health(id).reasons).toEqual(['machine-missing']);
+  await expectAlert('machine-missing', metricsPage(at('a')));
   await deploy('abc', { ...earlier, trials });
   expect(await run(at('w1').machines.trials.free())).toBe(1);
   expect(await run(at('b').machines.trials.expired())).toBe(1);

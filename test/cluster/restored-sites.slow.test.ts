@@ -7,6 +7,7 @@ import { start } from '../support/cli.ts';
 import { GRANTS, HUB, openTill, untilState } from '../support/open-cluster/hub.ts';
 import { freeAddress, open, PATIENTLY, tempFolder } from '../support/open-cluster/members.ts';
 import { answerOf, mounted } from '../support/open-cluster/shared.ts';
+import { expectAlert, metricsPage } from '../support/scrapes.ts';
 
 /** A site on disk behind one URL, which outlasts its restore. */
 async function served(options) {
@@ -59,6 +60,7 @@ test('a restored hub serves no device until its operator has seen their list', a
   expect(till.sync.peers()[0].state).not.toBe('refused');
   expect(warnings.join()).toContain('does not sync until an operator resumes it');
   expect(await answerOf(`${url}/metrics`)).toMatch(/^coxswain_sync_waiting.* 1$/m);
+  await expectAlert('sync-waiting', metricsPage(now.site));
   expect((await run('peers')).out).toMatch(/stolen +device +waiting.*revoked devices/s);
   expect((await run('peers resume')).out).toMatch(/stolen +- +south\.\*.*Nothing was changed/s);
   expect(now.site.sync.pendingRestore).toBe('hub');

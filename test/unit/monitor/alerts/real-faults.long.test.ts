@@ -41,7 +41,9 @@ const ELSEWHERE = [
   'test/cluster/backups.slow.test.ts',
   'test/cluster/damage.long.test.ts',
   'test/cluster/dead-timers.slow.test.ts',
+  'test/cluster/leaving-machines.slow.test.ts',
   'test/cluster/readers.slow.test.ts',
+  'test/cluster/restored-sites.slow.test.ts',
   'test/cluster/tokens.slow.test.ts',
   'test/unit/maintenance/archive-faults.long.test.ts',
   'test/unit/monitor/monitors/tasks-and-checks.slow.test.ts',
@@ -379,10 +381,10 @@ test.skipIf(!hasPromtool)('a member raises an alert when its keys near their quo
 });
 
 describe.skipIf(!hasPromtool)('a site', () => {
-  async function sites() {
+  async function sites(options = {}) {
     const world = new SyncWorld();
     onTestFinished(() => world.close());
-    const eu = await world.site('eu', { peers: ['us'] });
+    const eu = await world.site('eu', { peers: ['us'], ...options });
     const us = await world.site('us', { peers: ['eu'] });
     const monitor = new SyncMonitor({ clock: world.clock });
     followEngine(monitor, eu.engine);
@@ -408,8 +410,8 @@ describe.skipIf(!hasPromtool)('a site', () => {
     expect(await scrapes.fired()).toEqual(['sync-lag', 'sync-silent', 'sync-stalled']);
   });
 
-  test('raises an alert while it refuses records whose clock is an hour ahead', async () => {
-    const { scrapes, us, watch } = await sites();
+  test('raises an alert while it refuses records, as version 17 does if they are ahead', async () => {
+    const { scrapes, us, watch } = await sites({ machineVersion: 17 });
     us.skewMs = 3_600_000;
     for (let minute = 0; minute < 7; minute++) {
       await us.keys().set(`price ${minute}`, 1);
