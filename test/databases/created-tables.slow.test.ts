@@ -83,7 +83,8 @@ describe.each(KINDS.filter((kind) => has(kind)))('in %s', (kind) => {
   test('a table of the user is left as it is', async () => {
     const own = 'create table orders (id int primary key, buyer int, total int)';
     const [from, to] = [await open(kind, SHOP), await open(kind, own)];
-    await (await streams.start(from, to, 'all', created)).cutOver({ quietMs: 0 });
+    const sync = await streams.start(from, to, 'all', created);
+    expect(await namesOf(sync)).toEqual(['foreign-key:orders.buyer']);
     expect((await to.rows(INDEXES[kind])).join()).not.toContain('by_total');
   });
 

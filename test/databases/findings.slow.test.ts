@@ -1,6 +1,6 @@
 // `cutOver` compares the present definitions of both sides, whoever has made the target's tables.
 import { describe, expect, test } from 'vitest';
-import { findingsOf, has, usePlaces } from '../support/databases/places.ts';
+import { findingsOf, has, KINDS, usePlaces } from '../support/databases/places.ts';
 
 const { open, streams } = usePlaces('findings', 3);
 
@@ -71,7 +71,7 @@ describe.skipIf(!has('mysql', 'postgres'))('text that ignores case only in the s
 });
 
 test.skipIf(!has('postgres'))('each finding has a line, without control characters', async () => {
-  const table = (type) => `create table t (id ${type} primary key, "a\u001b" ${type})`;
+  const table = (type) => `create table t (id ${type} primary key, "a\u001b" ${type} not null)`;
   const from = await open('postgres', table('serial'));
   const sync = await streams.start(from, await open('postgres', table('int')), 'all');
   const error = await sync.cutOver({ dryRun: true }).catch((each) => each);
@@ -102,3 +102,159 @@ test.each(['postgres', 'mysql'].filter((kind) => has(kind)))(
     expect(await namesOf(sync)).toEqual([]);
   },
 );
+
+/** A migration, the findings that it causes, and a statement whose outcome it changes. */
+const MIGRATIONS = [
+  [
+    'drop index by_n on u; create unique index by_n on u (n)',
+    ['index:u.by_n'],
+    'insert into u (id, n) values (2, 1)',
+  ],
+  [
+    'drop index by_m on u; create unique index by_m on u (m, n)',
+    ['index:u.by_m'],
+    'insert into u (id, n, m) values (2, 2, 1)',
+  ],
+  ['alter table u alter d set default 0', ['default:u.d'], 'insert into u (id) values (2)'],
+  [
+    `alter table c drop foreign key k;
+    alter table c add constraint k2 foreign key (u) references u (id) on delete restrict`,
+    ['foreign-key:c.u'],
+    'delete from u',
+  ],
+  [
+    "alter table u modify s varchar(50) collate utf8mb4_bin default 'a'",
+    ['type:u.s'],
+    "update u set s = 'abcdefghij'",
+  ],
+  ['alter table u modify m bigint', ['type:u.m'], 'update u set m = 5000000000'],
+  ['alter table u modify p decimal(9, 3) default 1.5', ['type:u.p'], 'update u set p = 1.125'],
+  [
+    'alter table u drop constraint u_low; alter table u add constraint u_low check (n < 50)',
+    ['check:u.u_low'],
+    'update u set n = 20',
+  ],
+] as const;
+
+/** In a table of the user's, a rule that only the target has is the user's design. */
+const REMOVALS = [
+  [
+    'drop index by_m on u',
+    [expect.stringMatching(/^extra-index:u\./)],
+    'insert into u (id, m) values (2, 1)',
+  ],
+  ['alter table c drop foreign key k', ['extra-foreign-key:c.u'], 'insert into c values (2, 9)'],
+  ['alter table u drop constraint u_low', ['extra-check:u.u_low'], 'update u set n = 20'],
+  ['alter table u modify d int not null', ['extra-default:u.d'], 'insert into u (id) values (2)'],
+  ['alter table u modify d int null default 1', ['extra-not-null:u.d'], 'update u set d = null'],
+] as const;
+
+describe.each(['postgres', 'mysql'].filter((kind) => has('mysql', kind)))('in %s', (kind) => {
+  const schema = (collation: string) => `create table u (id int primary key, n int, m int,
+      d int not null default 1, s varchar(5) ${collation} default 'a', p decimal(5, 2) default 1.5,
+      constraint u_low check (n < 10));
+    create index by_n on u (n); create unique index by_m on u (m);
+    create table c (id int primary key, u int,
+      constraint k foreign key (u) references u (id) on delete cascade)`;
+  const EXACT = 'collate utf8mb4_bin';
+
+  async function migrate(own: string | undefined, migration: string, names, write: string) {
+    const rows = 'insert into u (id, n, m) values (1, 1, 1); insert into c values (1, 1)';
+    const [from, to] = [await open('mysql', `${schema(EXACT)}; ${rows}`), await open(kind, own)];
+    const sync = await streams.start(from, to, 'all', { createTables: true });
+    for (const finding of await findingsOf(sync)) await to.run(statementOf(finding));
+    await from.run(migration);
+    const findings = await findingsOf(sync);
+    expect(findings.map(({ name }) => name)).toEqual(names);
+    for (const finding of findings) await to.run(statementOf(finding));
+    await sync.cutOver({ quietMs: 0 });
+    const outcome = async (place) => [
+      await place.run(write).then(
+        () => 'accepted',
+        () => 'refused',
+      ),
+      await place.rows('select * from u'),
+    ];
+    expect(await outcome(to)).toEqual(await outcome(from));
+  }
+
+  test.each([...MIGRATIONS, ...REMOVALS])('a created table follows: %s', (...args) =>
+    migrate(undefined, ...args),
+  );
+
+  test.each(MIGRATIONS.filter(([sql]) => !sql.includes('by_m')))(
+    "a table of the user's follows: %s",
+    (...args) => migrate(schema(kind === 'mysql' ? EXACT : ''), ...args),
+  );
+});
+
+test.skipIf(!has('mysql', 'postgres'))('the same rules in other words are no finding', async () => {
+  const from = await open(
+    'mysql',
+    `alter database collate utf8mb4_bin;
+    create table u (id int unsigned auto_increment primary key, mail varchar(191) not null unique,
+      ok tinyint(1) default 1, price decimal(8, 2) default 2, rank_ double unsigned, text int, data json,
+      role enum('a', 'b') default 'a', day datetime(3) default '2020-01-01',
+      made datetime(3) default current_timestamp(3), n int check (n between -1 and 5), key (n));
+    create table c (id int primary key, u int unsigned, foreign key (u) references u (id))`,
+  );
+  const to = await open(
+    'postgres',
+    `create table u (id serial primary key, mail text not null constraint one unique,
+      ok boolean default true, price numeric default 2.0, rank_ float8, text int, data jsonb,
+      role text default 'a' check (role in ('b', 'a')), day timestamp(3) default '2020-01-01',
+      made timestamp default now(), n int check (n >= -1 and n <= 5), unique (n, price));
+    create table c (id int primary key, u int references u on delete no action)`,
+  );
+  expect(await findingsOf(await streams.start(from, to, 'all'))).toEqual([]);
+});
+
+test.each(
+  [
+    ['mysql', 'mysql'],
+    ['mysql', 'postgres'],
+    ['postgres', 'postgres'],
+  ].filter((kinds) => has(...kinds)),
+)('a new value of an enum goes from %s to %s', async (source, target) => {
+  const [table, migration] =
+    source === 'mysql'
+      ? [
+          "create table t (id int primary key, e enum('a'))",
+          "alter table t modify e enum('a', 'b')",
+        ]
+      : [
+          "create type e as enum ('a'); create table t (id int primary key, e e)",
+          "alter type e add value 'b'",
+        ];
+  const [from, to] = [await open(source, table), await open(target)];
+  const sync = await streams.start(from, to, 'all', { createTables: true });
+  for (const finding of await findingsOf(sync)) await to.run(statementOf(finding));
+  await from.run(migration);
+  await to.run(statementOf((await findingsOf(sync))[0]));
+  await sync.cutOver({ quietMs: 0 });
+  await to.run("insert into t values (1, 'b')");
+});
+
+describe.each(KINDS.filter((kind) => has(kind)))('a table that stays behind in %s', (kind) => {
+  const orders = 'create table orders (id int primary key)';
+  const refunds = `create table refunds (id int primary key, o int,
+    foreign key (o) references orders (id)); create table other (id int primary key)`;
+
+  test('is a finding if it refers to a listed table, until a stream takes it', async () => {
+    const [from, to] = [await open(kind, orders), await open(kind, orders)];
+    const sync = await streams.start(from, to, ['orders']);
+    for (const place of [from, to]) await place.run(refunds);
+    expect(await namesOf(sync)).toEqual(['table:refunds']);
+    const second = await streams.start(from, to, ['refunds']);
+    expect(await namesOf(sync)).toEqual([]);
+    await second.cutOver({ quietMs: 0 });
+    await second.uninstall();
+    expect(await namesOf(sync)).toEqual([]);
+  });
+
+  test('is no finding if the option except names it', async () => {
+    const [from, to] = [await open(kind, `${orders}; ${refunds}`), await open(kind, orders)];
+    const sync = await streams.start(from, to, 'all', { except: ['refunds', 'other'] });
+    expect(await namesOf(sync)).toEqual([]);
+  });
+});

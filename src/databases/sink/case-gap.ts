@@ -7,6 +7,7 @@ import {
   columnsOf,
   type DesignFacts,
   type DesignGap,
+  dropConstraint,
   foreignKeyClause,
   isSame,
   type TablePair,
@@ -80,7 +81,7 @@ function findLinks(
       if (!changes(child, key.columns) || !changes(parent, key.parentColumns)) return [];
       const clause = foreignKeyClause(syntax, { ...key, name: key.name }, parent.sql);
       return {
-        drop: `alter table ${child.sql} drop constraint ${syntax.quote(key.name)}`,
+        drop: `${dropConstraint(syntax, child, key.name)}`,
         add: `alter table ${child.sql} add ${clause}`,
       };
     }),

@@ -1,5 +1,6 @@
 // Gives the tables that `createTables` has made the defaults, indexes and foreign keys of their
-// sources. That happens after the first copy, which is faster without them.
+// sources. That happens after the first copy, which is faster without them. `cutOver` asks for the
+// gaps that are left, and for those of all other tables.
 import type { Logger } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
 import { sqlStateOf } from '../shared/database-error.ts';

@@ -1,8 +1,10 @@
-// Finds what a created table lacks of its source's design, and writes the statement for each gap.
+// Finds what a table lacks of its source's present design, and writes the statement for each gap.
 // A gap is certain only if that statement is known to mean the same as the source's definition.
 import { hashText, list } from '../shared/sql-text.ts';
 import { isZone, zoneConverter } from '../shared/zone-converter.ts';
+import { extraGaps } from './extra-gaps.ts';
 import { checkGaps, collationGaps, notNullGaps } from './rule-gaps.ts';
+import { hasSameLimits, isOtherDefault, isSameAction } from './same-meaning.ts';
 import type { SourceColumn } from './schema.ts';
 import { sequenceGaps } from './sequence-gaps.ts';
 import type { ForeignKeyDesign, IndexDesign } from './table-design.ts';
@@ -15,6 +17,8 @@ import {
   converterOf,
   type DesignFacts,
   type DesignGap,
+  dropConstraint,
+  dropIndex,
   foreignKeyClause,
   hasSameNames,
   inTarget,
@@ -26,19 +30,30 @@ import {
   pick,
   type TablePair,
 } from './table-pair.ts';
+import { typeGaps } from './type-gaps.ts';
 
-/** Indexes need the collations of their columns, and foreign keys need those indexes. */
+/**
+ * Indexes need the collations of their columns, and foreign keys need those indexes. In a table of
+ * the user's, the numbering and the indexes that only serve speed are the user's choice.
+ */
 export function findGaps(facts: DesignFacts): readonly (readonly [TablePair, DesignGap])[] {
-  const created = facts.pairs.filter(({ target }) => target.isCreated);
+  const compared = facts.pairs.filter(({ source }) => source.columns.length > 0);
   const each = (find: (pair: TablePair) => readonly DesignGap[]) =>
-    created.flatMap((pair) => find(pair).map((gap) => [pair, gap] as const));
-  return [
-    ...each((pair) => collationGaps(facts, pair)),
+    compared.flatMap((pair) => find(pair).map((gap) => [pair, gap] as const));
+  const indexesOf = ({ source, target }: TablePair) =>
+    source.indexes.filter(({ isUnique }) => isUnique || target.isCreated);
+  const gaps = [
+    ...each((pair) => [...typeGaps(facts, pair), ...collationGaps(facts, pair)]),
     ...each((pair) => columnsOf(pair).flatMap((column) => columnGaps(facts, pair, column))),
-    ...each((pair) => sequenceGaps(facts, pair)),
-    ...each((pair) => pair.source.indexes.flatMap((index) => indexGap(facts, pair, index) ?? [])),
+    ...each((pair) => (pair.target.isCreated ? sequenceGaps(facts, pair) : [])),
+    ...each((pair) => indexesOf(pair).flatMap((index) => indexGap(facts, pair, index) ?? [])),
     ...each((pair) => pair.source.foreignKeys.flatMap((key) => keyGap(facts, pair, key) ?? [])),
     ...each((pair) => [...notNullGaps(facts, pair), ...checkGaps(facts, pair)]),
+  ];
+  const gapsOf = (pair: TablePair) => gaps.flatMap(([own, gap]) => (own === pair ? gap : []));
+  return [
+    ...gaps,
+    ...each((pair) => (pair.target.isCreated ? extraGaps(facts, pair, gapsOf(pair)) : [])),
   ];
 }
 
@@ -54,7 +69,7 @@ function columnGaps(facts: DesignFacts, pair: TablePair, both: ColumnPair): read
     isCertain: false,
   });
   const gaps: DesignGap[] = [];
-  const missing = stored.default === undefined && defaultGap(facts, pair, both);
+  const missing = defaultGap(facts, pair, both);
   if (missing) gaps.push(missing);
   if (design.generated !== undefined && stored.generated === undefined) {
     // SQLite cannot add a stored column.
@@ -73,7 +88,12 @@ function columnGaps(facts: DesignFacts, pair: TablePair, both: ColumnPair): read
     gaps.push(doubt('on-update', problem, syntax.stamp(table, name, trigger, key)));
   }
   const isFlag = facts.sourceDialect === 'mysql' && /^(tinyint|bit)\(1\)/.test(design.type);
-  if (isFlag && syntax.dialect === 'postgres' && stored.type !== 'boolean') {
+  if (
+    isFlag &&
+    pair.target.isCreated &&
+    syntax.dialect === 'postgres' &&
+    stored.type !== 'boolean'
+  ) {
     const value = design.default?.value;
     const changes = [`${name} drop default`, `${name} type boolean using ${name} <> 0`];
     if (value !== undefined) changes.push(`${name} set default ${value !== '0'}`);
@@ -115,12 +135,16 @@ function defaultGap(
   const { default: given, type } = design;
   // Sequences have a check of their own.
   if (given === undefined || column.native?.isIdentity) return undefined;
+  if (stored.generated !== undefined || stored.sequence !== undefined) return undefined;
   const { sourceDialect, syntax } = facts;
   const isForeign = sourceDialect !== syntax.dialect;
   // A zero date arrives as null.
   if (isForeign && /^(date|timestamp)/.test(type) && given.value?.startsWith('0000-'))
     return undefined;
   const isShifted = dependsOnZone(facts, pair, design);
+  const isConverted = converterOf(pair, column) !== undefined;
+  const isOther = !isShifted && !isConverted && isOtherDefault(given, stored, !isForeign);
+  if (stored.default !== undefined && !isOther) return undefined;
   const { zone } = pair.source;
   const isUtc = /with time zone/.test(type) && !/with time zone/.test(stored.type);
   const clock = isShifted ? (zone ?? 'UTC') : isUtc ? 'UTC' : undefined;
@@ -131,11 +155,11 @@ function defaultGap(
   const known = isForeign || sourceDialect !== 'sqlite' ? translated : `(${given.sql})`;
   const sql = known ?? `(${given.sql})`;
   const isTranslated = known !== undefined || isVerbatim(facts, pair);
-  const isCertain =
-    isTranslated && !isShifted && !given.isGarbled && converterOf(pair, column) === undefined;
+  const isCertain = isTranslated && !isShifted && !given.isGarbled && !isConverted;
   const { target } = pair.from.mapping;
   const reason = isShifted ? `, which depends on the source's time zone, ${zone ?? 'UTC'}` : '';
   const advice = isCertain ? '' : reason + CHECK_IT;
+  const fact = isOther ? 'has another default than its source' : 'lacks its default';
   const name = syntax.quote(column.target);
   // MySQL's `set default` refuses some expressions that `modify` takes.
   const change =
@@ -144,9 +168,9 @@ function defaultGap(
       : `alter column ${name} set`;
   return {
     name: `default:${target}.${column.target}`,
-    problem: `column ${column.target} of ${target} lacks its default${advice}`,
+    problem: `column ${column.target} of ${target} ${fact}${advice}`,
     statement: syntax.canAlter ? `alter table ${pair.sql} ${change} default ${sql}` : undefined,
-    isCertain,
+    isCertain: isCertain && !isOther,
     clause: { column: column.target, sql: `default ${sql}` },
   };
 }
@@ -164,14 +188,10 @@ function indexGap(facts: DesignFacts, pair: TablePair, index: IndexDesign): Desi
     index.name !== 'PRIMARY' &&
     (sourceDialect === 'mysql' ? syntax.dialect === 'mysql' : table === target);
   const name = keepsName ? index.name : nameFor(pair, index.name.replace(/^sqlite_/, ''));
-  const covers = (other: IndexDesign) =>
-    isUnique
-      ? other.isUnique && hasSameNames(other.columns, names)
-      : beginsWith(other.columns, names);
-  const isPresent = pair.target.indexes.some(
-    (other) => isSame(other.name, name) || (isPlain && other.isPlain && covers(other)),
-  );
-  if (isPresent) return undefined;
+  const isExact = isVerbatim(facts, pair);
+  const wanted = { ...index, name, columns: names };
+  if (pair.target.indexes.some((other) => serves(pair, other, wanted, isExact))) return undefined;
+  const stale = pair.target.indexes.find((other) => isSame(other.name, name));
   const lengths = columns.map((it) =>
     syntax.prefixLength?.(inTarget(pair, it)?.type ?? '', columns.length),
   );
@@ -179,22 +199,46 @@ function indexGap(facts: DesignFacts, pair: TablePair, index: IndexDesign): Desi
     names,
     (each, at) => syntax.quote(each) + (lengths[at] ? `(${lengths[at]})` : ''),
   );
-  const isExact = isVerbatim(facts, pair);
   const isTranslated = isExact || (isPlain && !(isUnique && lengths.some(Boolean)));
   const holds = !isUnique || (isWhole(facts, pair) && !mayMerge(pair, own));
   const kind = isUnique ? 'unique ' : index.kind && !isPlain ? `${index.kind} ` : '';
   const definition = isExact || !isPlain ? index.definition : `(${parts})`;
   const quoted = syntax.quote(name);
   const advice = isTranslated ? '' : CHECK_IT;
+  const create =
+    isExact && index.constraint !== undefined
+      ? `alter table ${pair.sql} add constraint ${quoted} ${index.constraint}`
+      : `create ${kind}index ${quoted} on ${pair.sql} ${definition}`;
+  const drop = stale && dropIndex(syntax, pair, stale);
+  // In MariaDB and MySQL, a foreign key may need the index at every moment.
+  const next =
+    syntax.dialect === 'mysql' ? `, add ${kind}index ${quoted} ${definition}` : `; ${create}`;
+  const fact = stale === undefined ? 'lacks' : 'has another version of';
   return {
     name: `index:${target}.${index.name}`,
-    problem: `table ${target} lacks the ${kind}index ${index.name}${advice}`,
-    statement:
-      isExact && index.constraint !== undefined
-        ? `alter table ${pair.sql} add constraint ${quoted} ${index.constraint}`
-        : `create ${kind}index ${quoted} on ${pair.sql} ${definition}`,
-    isCertain: isTranslated && holds,
+    problem: `table ${target} ${fact} the ${kind}index ${index.name}${advice}`,
+    statement: drop === undefined ? create : drop + next,
+    isCertain: isTranslated && holds && stale === undefined,
+    replaces: stale?.name,
   };
+}
+
+/** Whether an index of the target does the work of `wanted`, which has the target's names. */
+function serves(
+  pair: TablePair,
+  other: IndexDesign,
+  wanted: IndexDesign,
+  isExact: boolean,
+): boolean {
+  const covers = wanted.isUnique
+    ? other.isUnique && hasSameNames(other.columns, wanted.columns)
+    : beginsWith(other.columns, wanted.columns);
+  if (!pair.target.isCreated && covers) return true;
+  if (!isSame(other.name, wanted.name)) return wanted.isPlain && other.isPlain && covers;
+  if (other.isUnique !== wanted.isUnique) return false;
+  if (isExact) return covers && hasSameLimits(other.definition, wanted.definition);
+  // The user has translated such an index, perhaps into one on an expression.
+  return covers || !wanted.isPlain || !other.isPlain;
 }
 
 /** The quoted name that a table outside the stream probably has in the target. */
@@ -216,18 +260,21 @@ function keyGap(facts: DesignFacts, pair: TablePair, key: ForeignKeyDesign): Des
   const parentNames = parent && theirs ? namesOf(parent, theirs) : key.parentColumns;
   const parentSql = parent?.sql ?? database + guessName(facts, key.parent);
   // Another stream may have given the parent any name, and added constant columns.
-  const isPresent = pair.target.foreignKeys.some(({ columns, parent: id }) =>
+  const present = pair.target.foreignKeys.filter(({ columns, parent: id }) =>
     parent === undefined
       ? names.every((name) => columns.some((each) => isSame(each, name)))
       : id === parent.id && hasSameNames(columns, names),
   );
-  if (isPresent) return undefined;
+  const actsAlike = ({ actions }: ForeignKeyDesign) =>
+    actions === undefined || (key.actions ?? []).every((it, at) => isSameAction(it, actions[at]));
+  if (present.some(actsAlike)) return undefined;
   const isMysql = syntax.dialect === 'mysql';
   const keepsName =
     sourceDialect === syntax.dialect && pair.from.mapping.name === pair.from.mapping.target;
   const name =
     (keepsName && key.name) ||
     nameFor(pair, `${names.join('_')}_${hashText(parent?.id ?? key.parent).slice(0, 4)}`);
+  const stale = present[0] ?? pair.target.foreignKeys.find((it) => isSame(it.name ?? '', name));
   const renamed = { ...key, name, columns: names, parentColumns: parentNames };
   const sql = foreignKeyClause(syntax, renamed, parentSql);
   const isTranslated =
@@ -241,11 +288,17 @@ function keyGap(facts: DesignFacts, pair: TablePair, key: ForeignKeyDesign): Des
   const other = parent?.from.mapping.target ?? `${parentSql}, which is not part of this stream`;
   const { target } = pair.from.mapping;
   const advice = isTranslated ? '' : CHECK_IT;
+  const fact = stale === undefined ? 'lacks' : 'has another version of';
+  const steps = [
+    dropConstraint(syntax, pair, stale?.name) ?? [],
+    `alter table ${pair.sql} add ${sql}`,
+  ];
   return {
     name: `foreign-key:${target}.${own.map((column) => column.target).join(',')}`,
-    problem: `table ${target} lacks its foreign key to ${other}${advice}`,
-    statement: syntax.canAlter ? `alter table ${pair.sql} add ${sql}` : undefined,
-    isCertain: isTranslated && holds && !mayMerge(pair, own),
+    problem: `table ${target} ${fact} its foreign key to ${other}${advice}`,
+    statement: syntax.canAlter ? steps.flat().join('; ') : undefined,
+    isCertain: isTranslated && holds && !mayMerge(pair, own) && stale === undefined,
+    replaces: stale?.name,
     clause: { sql },
   };
 }

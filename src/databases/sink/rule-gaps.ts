@@ -1,5 +1,6 @@
-// The gaps in how a created table compares and refuses values: collations, `not null` and checks.
+// The gaps in how a table compares and refuses values: collations, `not null` and checks.
 import { list } from '../shared/sql-text.ts';
+import { columnsIn, hasSameLimits } from './same-meaning.ts';
 import type { CheckDesign, ColumnDesign } from './table-design.ts';
 import {
   CHECK_IT,
@@ -8,6 +9,8 @@ import {
   converterOf,
   type DesignFacts,
   type DesignGap,
+  dropConstraint,
+  hasSameNames,
   isSame,
   isVerbatim,
   nameFor,
@@ -113,6 +116,8 @@ function typeChecks(
       sql,
       isPortable: false,
     });
+    // The user has chosen another type on purpose, unless it is just text.
+    if (!pair.target.isCreated && !/^(char|varchar|\w*text)[^[]*$/i.test(stored.type)) return [];
     if (members?.length && stored.members === undefined) {
       if (!type.startsWith('set(')) return check('enum', `${quoted} in (${list(members, text)})`);
       if (syntax.dialect === 'mysql' || converterOf(pair, column) !== undefined) return [];
@@ -128,36 +133,63 @@ function typeChecks(
   });
 }
 
+function isExact(facts: DesignFacts, pair: TablePair): boolean {
+  const isPlain = pair.from.columns.every((it) => converterOf(pair, it) === undefined);
+  return isPlain && isVerbatim(facts, pair);
+}
+
+/** MariaDB's type `json` is text with such a check. */
+export function isJsonCheck({ sql }: CheckDesign): boolean {
+  return /^json_valid\([^()]*\)$/i.test(sql);
+}
+
+/** The checks that the target should have, with the names of its columns. */
+export function wantedChecks(facts: DesignFacts, pair: TablePair): readonly CheckDesign[] {
+  const { source } = pair;
+  const leftOut = source.columns.filter(({ name }) => pick(pair, [name]) === undefined);
+  const isInType = (check: CheckDesign) =>
+    isJsonCheck(check) &&
+    columnsOf(pair).some(
+      ({ design, stored }) =>
+        /^json/.test(stored.type) && columnsIn(check.sql, [design]).length > 0,
+    );
+  const checks = source.checks
+    .filter((check) => columnsIn(check.sql, leftOut).length === 0 && !isInType(check))
+    .map((it) => (isExact(facts, pair) ? it : { ...it, sql: translate(facts, pair, it.sql) }));
+  return [...checks, ...typeChecks(facts, pair)];
+}
+
+export function isSameCheck({ target }: TablePair, one: CheckDesign, other: CheckDesign): boolean {
+  const [own, theirs] = [columnsIn(one.sql, target.columns), columnsIn(other.sql, target.columns)];
+  return hasSameNames(own, theirs) && hasSameLimits(one.sql, other.sql);
+}
+
 export function checkGaps(facts: DesignFacts, pair: TablePair): readonly DesignGap[] {
   const { sourceDialect, syntax } = facts;
-  const { from, source } = pair;
-  const { target } = from.mapping;
-  const isExact =
-    isVerbatim(facts, pair) && from.columns.every((it) => converterOf(pair, it) === undefined);
-  const leftOut = source.columns.filter(({ name }) => pick(pair, [name]) === undefined);
-  const isReplicated = ({ sql }: CheckDesign) =>
-    !sql
-      .match(TOKEN)
-      ?.some((token) => leftOut.some(({ name }) => isSame(name, token.replace(/["`]/g, ''))));
-  const checks = source.checks
-    .filter(isReplicated)
-    .map((check) => (isExact ? check : { ...check, sql: translate(facts, pair, check.sql) }));
-  return [...checks, ...typeChecks(facts, pair)].flatMap((check) => {
+  const { target } = pair.from.mapping;
+  return wantedChecks(facts, pair).flatMap((check) => {
+    if (pair.target.checks.some((it) => isSameCheck(pair, check, it))) return [];
     // In MySQL, the name of a check counts within the whole database.
     const keepsName = syntax.dialect !== 'mysql' || check.name.startsWith(`${target}_`);
     const name = keepsName ? check.name : nameFor(pair, check.name);
-    if (pair.target.checks.some((it) => isSame(it.name, name) || it.sql === check.sql)) return [];
+    const replaces = pair.target.checks.find((it) => isSame(it.name, name))?.name;
     const validity = sourceDialect === syntax.dialect ? (check.validity ?? '') : '';
     const sql = `constraint ${syntax.quote(name)} check (${check.sql})${validity}`;
-    const isCertain = isExact && check.isPortable && !check.validity;
+    const isCertain = isExact(facts, pair) && check.isPortable && !check.validity;
     const doubt = check.validity
       ? ', which old rows may break; accept this, and run after the cutover'
       : CHECK_IT;
+    const steps = [
+      dropConstraint(syntax, pair, replaces) ?? [],
+      `alter table ${pair.sql} add ${sql}`,
+    ];
+    const fact = replaces === undefined ? 'lacks' : 'has another version of';
     return {
       name: `check:${target}.${check.name}`,
-      problem: `table ${target} lacks the check ${check.name}${isCertain ? '' : doubt}`,
-      statement: syntax.canAlter ? `alter table ${pair.sql} add ${sql}` : undefined,
-      isCertain,
+      problem: `table ${target} ${fact} the check ${check.name}${isCertain ? '' : doubt}`,
+      statement: syntax.canAlter ? steps.flat().join('; ') : undefined,
+      isCertain: isCertain && replaces === undefined,
+      replaces,
       clause: { sql },
     };
   });

@@ -2,7 +2,13 @@
 import { type Converter, chooseConverter } from '../shared/converters.ts';
 import { hashText, list } from '../shared/sql-text.ts';
 import type { DialectName, SourceColumn, SourceTable, TableClause } from './schema.ts';
-import type { ColumnDesign, DesignSyntax, ForeignKeyDesign, TableDesign } from './table-design.ts';
+import type {
+  ColumnDesign,
+  DesignSyntax,
+  ForeignKeyDesign,
+  IndexDesign,
+  TableDesign,
+} from './table-design.ts';
 
 export interface TablePair {
   readonly from: SourceTable;
@@ -28,6 +34,8 @@ export interface DesignGap {
   /** Undefined if the table has to be created again, with `clause`, or if there is no remedy. */
   readonly statement: string | undefined;
   readonly isCertain: boolean;
+  /** The name of the target's index or constraint that the statement drops first. */
+  readonly replaces?: string | undefined;
   /** Its part of `create table`: that of a column, or a constraint. */
   readonly clause?: TableClause;
 }
@@ -139,4 +147,27 @@ export function foreignKeyClause(
     dialect === 'mysql' ? '' : key.deferral,
     dialect === 'postgres' ? key.validity : '',
   ].join('');
+}
+
+/** Undefined if the table has to be created again. */
+export function dropConstraint(
+  { canAlter, quote }: DesignSyntax,
+  { sql }: TablePair,
+  name: string | undefined,
+): string | undefined {
+  return canAlter && name ? `alter table ${sql} drop constraint ${quote(name)}` : undefined;
+}
+
+/** Undefined if the table has to be created again. */
+export function dropIndex(
+  syntax: DesignSyntax,
+  pair: TablePair,
+  { constraint, name }: IndexDesign,
+): string | undefined {
+  const quoted = syntax.quote(name);
+  if (syntax.dialect === 'mysql') return `alter table ${pair.sql} drop index ${quoted}`;
+  if (constraint !== undefined) return dropConstraint(syntax, pair, name);
+  if (syntax.dialect === 'sqlite')
+    return name.startsWith('sqlite_') ? undefined : `drop index ${quoted}`;
+  return `drop index ${/^"(?:[^"]|"")*"\./.exec(pair.id)?.[0] ?? ''}${quoted}`;
 }
