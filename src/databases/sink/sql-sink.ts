@@ -34,6 +34,7 @@ import {
   refuseLoops,
   targetName,
 } from './introspect.ts';
+import { findLeftBehind, type LeftTable } from './left-behind.ts';
 import { refuseSameNames, sourceTables } from './match-table.ts';
 import { checkMeanings, refuseMixedValues } from './meanings.ts';
 import { type OwnershipFacts, refuseCutOver, refuseForeignRows } from './ownership.ts';
@@ -467,6 +468,17 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     const schema = this.#schema;
     const gaps = schema ? await this.#created.readAllGaps(schema, signal) : [];
     return gaps.map((gap) => ({ name: gap.name, message: this.#created.explain(gap) }));
+  }
+
+  /** Reads the source's catalog again, because a new table does not end the stream's session. */
+  async findLeftBehind(signal: AbortSignal): Promise<readonly LeftTable[]> {
+    const names = this.#schema?.tables.map(({ name }) => name) ?? [];
+    const catalog = await this.#options.source?.readCatalog(names, signal);
+    if (catalog === undefined) return [];
+    const registry = await this.#dialect.transact('read', signal, ({ streams }) =>
+      loadRegistry(streams),
+    );
+    return findLeftBehind(catalog, registry);
   }
 
   recordCutOver(atMs: number, signal: AbortSignal): Promise<void> {

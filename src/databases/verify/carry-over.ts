@@ -55,6 +55,7 @@ export async function inspectTarget(
   shapes: readonly TableShape[],
 ): Promise<readonly CutOverFinding[]> {
   return [
+    ...(await attempt('tables', checkTables, access, shapes)),
     ...(await attempt('definitions', checkDefinitions, access, shapes)),
     ...(await attempt('large-objects', checkLargeObjects, access, shapes)),
     ...(await attempt('views', checkViews, access, shapes)),
@@ -137,6 +138,20 @@ async function advanceTable(
     else stuck.push({ ...last, column: `${to.name}.${column}` });
   }
   return { sequences, findings, stuck };
+}
+
+/** A migration may have added such a table since the list of tables was written. */
+async function checkTables({
+  all,
+  signal,
+  sink,
+}: StreamAccess): Promise<readonly CutOverFinding[]> {
+  if (all !== undefined || !(sink instanceof SqlSink)) return [];
+  const remedy = 'add it to the option tables, and start the stream again';
+  return (await sink.findLeftBehind(signal)).map(({ child, parent }) => ({
+    name: `table:${child}`,
+    message: `the source's table ${child} refers to ${parent}, but is not replicated; ${remedy}`,
+  }));
 }
 
 async function checkDefinitions({
