@@ -193,7 +193,8 @@ test.skipIf(!has('mysql', 'postgres'))('the same rules in other words are no fin
     'mysql',
     `alter database collate utf8mb4_bin;
     create table u (id int unsigned auto_increment primary key, mail varchar(191) not null unique,
-      ok tinyint(1) default 1, price decimal(8, 2) default 2, rank_ double unsigned, text int, data json,
+      ok tinyint(1) default 1, price decimal(8, 2) default 2, rank_ double unsigned,
+      text int, data json,
       role enum('a', 'b') default 'a', day datetime(3) default '2020-01-01',
       made datetime(3) default current_timestamp(3), n int check (n between -1 and 5), key (n));
     create table c (id int primary key, u int unsigned, foreign key (u) references u (id))`,

@@ -30,7 +30,7 @@ export function caseGap(facts: DesignFacts): DesignGap | undefined {
   const count = [...strict.values()].flat().length;
   const fact = `the target distinguishes 'a' from 'A' in ${count} of its columns`;
   const limit = syntax.dialect === 'postgres' ? ' (citext has no maximum length)' : '';
-  const advice = `change those in which the application relies on that${limit}, and accept the rest`;
+  const advice = `change those where the application relies on it${limit}, and accept the rest`;
   const changes = [...strict].map(([{ sql }, columns]) => {
     const parts = list(columns, (column) => ignoreCase(syntax, column));
     return syntax.canAlter ? `alter table ${sql} ${parts}` : `${sql}: ${parts}`;

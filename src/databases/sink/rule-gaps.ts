@@ -22,7 +22,8 @@ import {
 export function modify(name: string, stored: ColumnDesign, attributes = ''): string {
   if (stored.generated !== undefined) {
     const type = attributes.replace(/( not)? null$/, '');
-    return `modify ${name} ${type} as (${stored.generated}) ${stored.isVirtual ? 'virtual' : 'stored'}`;
+    const storage = stored.isVirtual ? 'virtual' : 'stored';
+    return `modify ${name} ${type} as (${stored.generated}) ${storage}`;
   }
   return `modify ${name} ${attributes}${stored.default ? ` default (${stored.default.sql})` : ''}`;
 }

@@ -1,4 +1,4 @@
-// A table of the target beside its source, and the questions that each search for gaps asks about them.
+// A target's table beside its source, and the questions that each search for gaps asks about them.
 import { type Converter, chooseConverter } from '../shared/converters.ts';
 import { hashText, list } from '../shared/sql-text.ts';
 import type { DialectName, SourceColumn, SourceTable, TableClause } from './schema.ts';

@@ -115,7 +115,8 @@ function changeType(
   if (stored.attributes !== undefined) {
     const isCounted = column.native?.isIdentity && stored.default === undefined;
     const attributes = type + stored.attributes.slice(stored.type.length);
-    return `alter table ${pair.sql} ${modify(name, stored, attributes)}${isCounted ? ' auto_increment' : ''}`;
+    const counter = isCounted ? ' auto_increment' : '';
+    return `alter table ${pair.sql} ${modify(name, stored, attributes)}${counter}`;
   }
   const collation = stored.collation ? ` collate ${stored.collation.sql}` : '';
   const statement = `alter table ${pair.sql} alter ${name} type ${type}${collation}`;
@@ -147,7 +148,7 @@ export function typeGaps(facts: DesignFacts, pair: TablePair): readonly DesignGa
     const subject = `column ${column.target} of ${target}`;
     return {
       name: `type:${target}.${column.target}`,
-      problem: `${subject} is ${stored.type}, which takes fewer values than the source's ${design.type}`,
+      problem: `${subject} is ${stored.type}, but wider in the source (${design.type})`,
       statement,
       isCertain: false,
     };
