@@ -17,7 +17,8 @@ for (const [source, target] of DIALECTS.flatMap((one) => DIALECTS.map((other) =>
     async () => {
       const { from, sync: start, table, to } = open(source, target);
       await from.run(`create table ${table} (${NUMBERED[source]}, v text)`);
-      await to.run(`create table ${table} (${NUMBERED[target]}, v text)`);
+      const text = target === 'mariadb' ? 'longtext' : 'text';
+      await to.run(`create table ${table} (${NUMBERED[target]}, v ${text})`);
       await from.run(`insert into ${table} (v) values ('a'), ('b'), ('c'), ('d');
       delete from ${table} where id > 2`);
       const accept = source === 'mariadb' && target !== 'mariadb' ? ['collation'] : [];

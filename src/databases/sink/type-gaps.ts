@@ -148,7 +148,7 @@ export function typeGaps(facts: DesignFacts, pair: TablePair): readonly DesignGa
     const subject = `column ${column.target} of ${target}`;
     return {
       name: `type:${target}.${column.target}`,
-      problem: `${subject} is ${stored.type}, but wider in the source (${design.type})`,
+      problem: `${subject} is ${stored.type}, which holds less than the source's ${design.type}`,
       statement,
       isCertain: false,
     };
