@@ -78,6 +78,18 @@ export class KnownGrants {
     return denied;
   }
 
+  /** True if that hub does not let this device read a namespace that the device replicates. */
+  lacksAnyAt({ header, site, unshared }: PeerSession): boolean {
+    const rights = header ? undefined : this.#rightsAt(site);
+    const isLacking = (namespace: string) =>
+      header
+        ? header.readOnly !== undefined && !header.namespaces.includes(namespace)
+        : rights?.get(namespace) === 'none' || rights?.get(namespace) === 'never';
+    return this.#site.metadata.namespaces.some(
+      (each) => isLacking(each) && !unshared.includes(each),
+    );
+  }
+
   /** Call it with each header. After a failure, the next one tries again. */
   hear({ header, site }: PeerSession): void {
     if (header === undefined || (header.readOnly === undefined && !this.#rightsAt(site))) return;

@@ -9,18 +9,15 @@ import { SyncWorld } from '../../../support/sync/sync-world.ts';
 
 const mayWrite = (...namespaces) => ({ grants: [{ may: 'write', namespaces }] });
 const sizeOf = (site, namespace) => site.machine.siteLog.sizeOf(namespace);
+/** Changes that wait would be named instead of the missing grant. */
+const OWES_NOTHING = { unsent: 0, reason: expect.stringMatching(/^this device may not read/) };
 
 /** A laptop that has delivered one customer of the north, and has received two. */
 async function openLaptop(settings = {}) {
   const parts = await openHub();
   const { hub, pass, world } = parts;
-  const open = (machine?) =>
-    world.site('ann', {
-      namespaces: ['north', 'south'],
-      peers: ['hub'],
-      machine,
-      settings,
-    });
+  const open = (machine?, namespaces = ['north', 'south']) =>
+    world.site('ann', { namespaces, peers: ['hub'], machine, settings });
   await hub.engine.devices.add('ann', mayWrite('north', 'south'));
   for (const key of ['a', 'b']) await hub.keys('north').set(key, 1);
   const laptop = await open();
@@ -39,12 +36,12 @@ async function openLaptop(settings = {}) {
 }
 
 describe('a device that has lost a grant', () => {
-  test('is current with the keys that were delivered, also after a restart', async () => {
+  test('owes none of the keys that were delivered, also after a restart', async () => {
     const { grant, laptop, open, pass, world } = await openLaptop();
     await grant('south');
     await laptop.keys('south').set('job', 1);
     await pass();
-    const expected = { state: 'current', unsent: 0, namespacesOnlyHere: ['north'] };
+    const expected = { ...OWES_NOTHING, namespacesOnlyHere: ['north'] };
     expect(laptop.status()).toMatchObject(expected);
     await world.value(laptop.engine.waitFor('hub'));
     await world.value(laptop.engine.close());
@@ -52,7 +49,7 @@ describe('a device that has lost a grant', () => {
     expect((await open(laptop.machine)).status().unsent).toBe(0);
   });
 
-  test('is current with the keys that were delivered, also after a restore', async () => {
+  test('owes none of the keys that were delivered, also after a restore', async () => {
     const { grant, laptop, open, pass, world } = await openLaptop();
     await grant('south');
     await laptop.keys('south').set('job', 1);
@@ -64,7 +61,7 @@ describe('a device that has lost a grant', () => {
     const restored = await open(image);
     await restored.keys('south').set('new', 1);
     await pass();
-    expect(restored.status()).toMatchObject({ state: 'current', unsent: 0 });
+    expect(restored.status()).toMatchObject(OWES_NOTHING);
   });
 
   test('counts the deletion of its own key if it lost the grant under release 0.7', async () => {
@@ -143,7 +140,7 @@ describe('a device that has lost a grant', () => {
     const south = laptop.keys('south');
     await Promise.all(Array.from({ length: 1100 }, (_, at) => south.set(`${at}`, at)));
     await pass();
-    expect(laptop.status()).toMatchObject({ state: 'current', unsent: 0 });
+    expect(laptop.status()).toMatchObject(OWES_NOTHING);
   });
 
   test('counts all of more undelivered keys than one turn reads, at once', async () => {
@@ -163,9 +160,11 @@ describe('a device that has lost a grant', () => {
     const { grant, hub, laptop, open, pass, world } = await openLaptop();
     await grant('south');
     await laptop.keys('south').set('job', 1);
-    const isSafe = ({ held, state, unsent }) => state === 'current' && unsent === 0 && held === 0;
-    await world.clock.until(() => isSafe(laptop.status()), 5000);
     await world.value(laptop.engine.close());
+    const shorter = await open(laptop.machine, ['south']);
+    const isSafe = ({ held, state, unsent }) => state === 'current' && unsent === 0 && held === 0;
+    await world.clock.until(() => isSafe(shorter.status()), 5000);
+    await world.value(shorter.engine.close());
     const wiped = await open();
     await pass();
     expect([sizeOf(wiped, 'north'), sizeOf(wiped, 'south')]).toEqual([0, 1]);

@@ -102,7 +102,7 @@ test('a write that has arrived does not count, although its acknowledgement was 
   await pass();
   expect(laptop.status().unsent).toBe(1);
   world.lines.onResponse = ({ bytes }) => bytes;
-  await grant(['drafts'], ['submitted']);
+  await grant(['drafts', 'notes'], ['submitted']);
   laptop.engine.resume();
   await pass();
   expect(laptop.status()).toMatchObject({ state: 'current', unsent: 0 });
@@ -117,7 +117,8 @@ test.each([[['submitted']], [[]]])('a discard deletes nothing at the hub: %j', a
   await expect(laptop.engine.discardUnsent('notes')).rejects.toThrow('no hub refuses');
   expect(await world.value(laptop.engine.discardUnsent('submitted'))).toBe(2);
   await pass();
-  expect(laptop.status()).toMatchObject({ state: 'current', unsent: 0 });
+  const state = read.length > 0 ? 'current' : 'syncing';
+  expect(laptop.status()).toMatchObject({ state, unsent: 0 });
   expect(laptop.get('old', 'submitted')).toBe(read.length > 0 ? 1 : undefined);
   await grant(ALL);
   for (const site of [hub, laptop])
