@@ -1,5 +1,5 @@
-// Plans the writes with which a device gives up its copies of what its restored hub has lost. See
-// `protocol/batches/lost-at-hub.ts`. A device with a second peer cannot tell whose copies it has.
+// Plans the writes with which a device moves its copies of what its restored hub has lost into
+// conflict records. See `protocol/batches/lost-at-hub.ts`.
 import { idOf } from '../../conflicts/internal.ts';
 import type { Write } from '../../kv/index.ts';
 import { DISCARD } from '../../kv/internal.ts';
@@ -7,47 +7,70 @@ import type { Version } from '../../versions/index.ts';
 import { conflictRecords, conflictsOf } from '../conflict-records/stored-conflict.ts';
 import {
   absenceOf,
-  discardedIn,
   type HubFields,
+  lostIn,
   replacedBy,
   type VersionBatch,
 } from '../protocol/index.ts';
 import type { LocalSite } from '../site/local-site.ts';
 
-const REASON = 'the hub has lost this version in a restore, and this device may only read it';
+export interface Replacements {
+  readonly writes: readonly Write[];
+  /** The other versions, and a record for each of `lost`, as if the hub had sent that record. */
+  readonly rest: readonly Version[];
+  /** The replaced copies whose values differ from those of the hub. */
+  readonly lost: readonly Version[];
+}
 
-/** Adds an absence for each discarded key that `changes` do not delete already. */
-export function withDiscarded(
+const REASON = 'the hub has lost this version in a restore, and this device may only read it';
+const LOST =
+  'the hub has lost changes in a restore, to keys that this device may only read. The device ' +
+  "now has the hub's values, and keeps the lost ones in its conflict records";
+
+/** The namespaces that must equal the hub's. With a second peer, a copy may be from that peer. */
+export function followedIn(site: LocalSite, { readOnly = [] }: HubFields): readonly string[] {
+  return readOnly.length > 0 && site.hasOnePeer ? readOnly : [];
+}
+
+/** Adds an absence for each lost key that `changes` do not delete already. */
+export function withAbsences(
   site: LocalSite,
   batch: VersionBatch,
   changes: readonly Version[],
 ): readonly Version[] {
-  const discarded = discardedIn(site.log, batch);
-  if (discarded.length === 0 || !site.hasOnePeer) return changes;
+  const lost = followedIn(site, batch).length > 0 ? lostIn(site.log, batch) : [];
+  if (lost.length === 0) return changes;
   const changed = new Set(changes.map(({ key, namespace }) => `${namespace}/${key}`));
-  const left = discarded.filter(({ key, namespace }) => !changed.has(`${namespace}/${key}`));
+  const left = lost.filter(({ key, namespace }) => !changed.has(`${namespace}/${key}`));
   return [...changes, ...left.map((local) => absenceOf(local, site.log.site, DISCARD))];
 }
 
-/**
- * Takes out the versions that replace such a copy. `rest` has the others, and the conflict record
- * of each copy that was not discarded on purpose, as if the hub had sent that record.
- */
+/** Takes out the versions that replace such a copy. */
 export function planReplacements(
   site: LocalSite,
   batch: HubFields,
   versions: readonly Version[],
-): { readonly writes: readonly Write[]; readonly rest: readonly Version[] } {
-  if (!batch.readOnly?.length || !site.hasOnePeer) return { writes: [], rest: versions };
+): Replacements {
+  if (followedIn(site, batch).length === 0) return { writes: [], rest: versions, lost: [] };
   const writes: Write[] = [];
+  const lost: Version[] = [];
   const rest = versions.flatMap((version) => {
     const local = replacedBy(site.log, batch, version);
     if (local === undefined) return version;
-    const { key, namespace, revision: seen } = local;
+    const { checksum, deleted, key, namespace, revision: seen } = local;
     writes.push({ namespace, key, received: { version, take: 'source', seen, replaces: true } });
-    return batch.isRewound ? [] : recordOf(version, local);
+    if (deleted === version.deleted && checksum === version.checksum) return [];
+    lost.push(local);
+    return recordOf(version, local);
   });
-  return { writes, rest };
+  return { writes, rest, lost };
+}
+
+/** Call it once the replacements are stored. */
+export function reportLost({ logger }: LocalSite, peer: string, lost: readonly Version[]): void {
+  const [first] = lost;
+  if (first === undefined) return;
+  logger.warn({ peer, namespace: first.namespace, key: first.key, count: lost.length }, LOST);
 }
 
 function recordOf(source: Version, target: Version): Version {

@@ -28,11 +28,6 @@ export function restoreCauseIn(log: SiteLog): RestoreCause | undefined {
   return readMetadata<{ cause: RestoreCause }>(log, RESTORED_KEY).value?.cause;
 }
 
-/** True if the last restore that was confirmed went to a point in time. */
-export function isRewound(log: SiteLog): boolean {
-  return readMetadata<{ cause?: RestoreCause }>(log, RESUMED_KEY).value?.cause === 'point-in-time';
-}
-
 /** Undefined unless the site waits. */
 export function whyWaiting({ log, name }: LocalSite): string | undefined {
   const cause = restoreCauseIn(log);
@@ -68,7 +63,7 @@ export async function endWait(site: LocalSite): Promise<ConfirmedRestore> {
   const cause = restoreCauseIn(log);
   if (cause !== undefined) {
     const removal = { namespace: METADATA_NAMESPACE, key: RESTORED_KEY, delete: true };
-    const writes = [removal, metadataWrite(RESUMED_KEY, { cause })];
+    const writes = [removal, metadataWrite(RESUMED_KEY, {})];
     await site.propose({ type: 'write', by: 'confirmRestore', writes });
     await site.refresh();
     site.logger.info({ cause, notice: true }, 'a restore was confirmed, so this site syncs again');

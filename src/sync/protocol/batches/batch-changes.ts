@@ -6,17 +6,20 @@ import type { SyncMetadata } from '../metadata/sync-metadata.ts';
 import { inferDeletions, isAbsence } from '../scans/infer-deletions.ts';
 import { forgottenIn, forgottenInRanges } from './forgotten.ts';
 
-/** Returns the batch's `valid` versions, and the deletions that its page implies. */
+/**
+ * Returns the batch's `valid` versions, and the deletions that its page implies. In the `followed`
+ * namespaces, what this site has forgotten does not count.
+ */
 export function changesIn(
   metadata: SyncMetadata,
   batch: VersionBatch,
   valid: readonly Version[],
+  followed: readonly string[] = [],
 ): readonly Version[] {
   const { next, page } = batch;
-  const versions = next.namespaces.reduce(
-    (left, namespace) => withoutDeletedInRanges(metadata, namespace, left),
-    valid,
-  );
+  const versions = next.namespaces
+    .filter((each) => !followed.includes(each))
+    .reduce((left, namespace) => withoutDeletedInRanges(metadata, namespace, left), valid);
   if (page === undefined) return versions;
   const versionVector = metadata.trusted(page.versionVector);
   const ranges = page.ranges?.map(([range, known]) => [range, metadata.trusted(known)] as const);

@@ -1,29 +1,45 @@
 // A device has copies of the writes that its restored hub has lost. In a namespace that the device
-// may only read, it can neither return nor merge them. So such a copy stays until the hub has
-// another version of its key, or until the operator has discarded it by a restore to a point in
-// time. A version with a write of the device itself never gives way.
-import { compareStamps, type SiteLog, siteNameOf, type Version } from '../../../versions/index.ts';
+// may only read, it can neither return nor merge them. So such a copy gives way to what the hub has
+// now, which the device learns from a scan. Only an unsent change of the device itself stays.
+import {
+  compareStamps,
+  type SiteLog,
+  siteNameOf,
+  type Vector,
+  type Version,
+} from '../../../versions/index.ts';
 import type { VersionBatch } from '../formats/messages.ts';
 import { isAbsence, missingFromPage } from '../scans/infer-deletions.ts';
+import { isWrittenHere } from './log-tail.ts';
 
-export type HubFields = Pick<VersionBatch, 'isRewound' | 'readOnly'>;
+export type HubFields = Pick<VersionBatch, 'page' | 'readOnly'>;
 
 /** The local version that must give way to a version from the hub, if there is one. */
 export function replacedBy(log: SiteLog, batch: HubFields, received: Version): Version | undefined {
   const { key, namespace, stamp } = received;
   const local = batch.readOnly?.includes(namespace) ? log.latest(namespace, key) : undefined;
-  if (local === undefined || isAbsence(local) || hasOwnWrite(log, local)) return undefined;
-  if (isAbsence(received)) return batch.isRewound && local;
+  if (local === undefined || isAbsence(local)) return undefined;
+  if (isAbsence(received)) return isInPage(batch, local) && !isOwed(log, local) ? local : undefined;
   const order = compareStamps(stamp, local.stamp);
-  return order === 'concurrent' || (order === 'behind' && batch.isRewound) ? local : undefined;
+  // Only a page has the hub's latest version. In the log, a later one may follow.
+  const isLost = order === 'concurrent' || (order === 'behind' && isInPage(batch, local));
+  return isLost && !isOwed(log, local, stamp.ctx) ? local : undefined;
 }
 
-/** The local keys in the batch's page that only discarded writes have created. */
-export function discardedIn(log: SiteLog, batch: VersionBatch): readonly Version[] {
-  if (!batch.isRewound || !batch.readOnly?.includes(batch.page?.namespace ?? '')) return [];
-  return [...missingFromPage(batch, log)].filter((local) => !hasOwnWrite(log, local));
+/** The local keys in the batch's page that the hub does not have. */
+export function lostIn(log: SiteLog, batch: VersionBatch): readonly Version[] {
+  if (!batch.readOnly?.includes(batch.page?.namespace ?? '')) return [];
+  return [...missingFromPage(batch, log)].filter((local) => !isOwed(log, local));
 }
 
-function hasOwnWrite({ site }: SiteLog, { stamp }: Version): boolean {
-  return Object.keys(stamp.ctx).some((each) => siteNameOf(each) === siteNameOf(site));
+function isInPage({ page }: HubFields, { key, namespace }: Version): boolean {
+  return page?.namespace === namespace && key > page.afterKey && key <= (page.upTo ?? key);
+}
+
+/** True if the version is, or has merged, a write of this device that `atHub` does not cover. */
+function isOwed(log: SiteLog, local: Version, atHub: Vector = {}): boolean {
+  if (local.settled !== true && !isWrittenHere(log, local)) return false;
+  return Object.entries(local.stamp.ctx).some(([site, revision]) => {
+    return siteNameOf(site) === siteNameOf(log.site) && revision > (atHub[site] ?? 0);
+  });
 }

@@ -205,7 +205,7 @@ test('a key that a device has only as a dead letter does not count as deleted', 
   expect(restored.get('order')).toBe(1);
 });
 
-test('a restored hub gets its orders back, and its lost prices stay on the devices', async () => {
+test('a restored hub gets its orders back, and its devices get its prices', async () => {
   const { hub, openTill, pass, start, world } = await openHub();
   await hub.keys('prices').set('tea', 3);
   const till = await openTill();
@@ -221,7 +221,7 @@ test('a restored hub gets its orders back, and its lost prices stay on the devic
   await pass(10_000);
   for (const site of [restored, till])
     expect([site.get('note'), site.get('order')]).toEqual([1, 1]);
-  expect([restored, till].map((site) => site.get('tea', 'prices'))).toEqual([3, 4]);
+  expect([restored, till].map((site) => site.get('tea', 'prices'))).toEqual([3, 3]);
   await restored.keys('prices').set('tea', 5);
   await pass();
   expect([till.get('tea', 'prices'), till.status().state]).toEqual([5, 'current']);

@@ -1,47 +1,116 @@
 // A device's copies of what its restored hub has lost, in a read-only namespace.
 import { expect, test } from 'vitest';
-import { metadataWrite } from '../../../../src/sync/common/metadata-keys.ts';
-import { openHub } from '../../../support/sync/open-hub.ts';
+import { GRANTS, NAMESPACES, openHub } from '../../../support/sync/open-hub.ts';
 
-/** The hub loses a change, a deletion and a new key. The till's own write is unsent. */
-async function restore(cause) {
-  const { hub, openTill, pass, start, world } = await openHub();
+const ALL = { grants: [{ may: 'write', namespaces: ['*'] }] };
+const KEYS = ['tea', 'coffee', 'junk'];
+const BACKED_UP = [{ price: 3 }, { price: 3 }, undefined];
+const pricesAt = (site) => KEYS.map((key) => site.get(key, 'prices'));
+
+async function openShop(options = {}) {
+  const parts = await openHub();
+  const { hub, openTill, pass, start, world } = parts;
+  const warnings = [];
+  const logger = { debug() {}, info() {}, error() {}, warn: (_, text) => warnings.push(text) };
   for (const key of ['tea', 'coffee']) await hub.keys('prices').set(key, { price: 3 });
-  const till = await openTill({ peers: [] });
-  await till.keys('prices').set('own', 1);
-  till.engine.addPeer({ site: 'hub', addresses: ['hub'] });
-  await pass();
-  const image = await hub.image();
-  await hub.keys('prices').set('tea', { price: 1, isOffer: true });
-  await hub.keys('prices').delete('coffee');
-  await hub.keys('prices').set('junk', 0);
-  await pass();
-  await world.value(hub.engine.close());
-  const restored = await start(image);
-  await restored.proposer.propose({ type: 'write', writes: [metadataWrite('resumed', { cause })] });
-  await restored.proposer.propose({ type: 'skip', to: 1000 });
-  await pass(70_000);
-  const prices = () => ['tea', 'coffee', 'junk', 'own'].map((key) => till.get(key, 'prices'));
-  return { restored, till, pass, prices };
+  const till = await openTill({ peers: [], engine: { logger }, ...options });
+  const connect = () => {
+    till.engine.addPeer({ site: 'hub', addresses: ['hub'] });
+    return pass();
+  };
+  /** The hub loses a change, a deletion and a new key. A backup skips the lost revisions. */
+  async function restore({ from = 'backup', before = async () => {} } = {}) {
+    const image = await hub.image();
+    await hub.keys('prices').set('tea', { price: 1, isOffer: true });
+    await hub.keys('prices').delete('coffee');
+    await hub.keys('prices').set('junk', 0);
+    await pass();
+    await before();
+    await world.value(hub.engine.close());
+    const restored = await start(image);
+    if (from === 'backup') await restored.proposer.propose({ type: 'skip', to: 100_000 });
+    await pass(70_000);
+    return restored;
+  }
+  async function lostValues() {
+    const lost = {};
+    for await (const { by, conflict } of till.receivers[0].conflicts.list())
+      if (by === 'restore') lost[conflict.key] = conflict.target.content ?? 'deleted';
+    return lost;
+  }
+  return { ...parts, connect, lostValues, restore, till, warnings };
 }
 
-test('they stay until the hub writes the key, which replaces them without a merge', async () => {
-  const { pass, prices, restored, till } = await restore('hub');
-  expect(prices()).toEqual([{ price: 1, isOffer: true }, undefined, 0, 1]);
-  await restored.keys('prices').set('tea', { price: 4 });
+test.each(['backup', 'disk image'])('they move into conflict records: %s', async (from) => {
+  const { connect, lostValues, pass, restore, till, warnings, world } = await openShop();
+  await connect();
+  await restore({ from, before: async () => till.engine.pause() });
+  const whenCurrent = new Set();
+  const since = world.clock.wallMs();
+  till.engine.on('status', ({ heardAt, state }) => {
+    if (state === 'current' && heardAt >= since) whenCurrent.add(JSON.stringify(pricesAt(till)));
+  });
+  till.engine.resume();
   await pass();
-  expect(prices()).toEqual([{ price: 4 }, undefined, 0, 1]);
-  const { value } = await till.receivers[0].conflicts.list().next();
-  expect(value).toMatchObject({ by: 'restore', conflict: { target: { content: { price: 1 } } } });
+  expect([...whenCurrent]).toEqual([JSON.stringify(BACKED_UP)]);
+  const lost = { tea: { price: 1, isOffer: true }, coffee: 'deleted', junk: 0 };
+  expect(await lostValues()).toEqual(lost);
+  expect(warnings.filter((text) => text.includes('has lost'))).toHaveLength(1);
 });
 
-test('they go after a restore to a point in time, and delete nothing later', async () => {
-  const { pass, prices, restored, till } = await restore('point-in-time');
-  expect(prices()).toEqual([{ price: 3 }, { price: 3 }, undefined, 1]);
+test('a key comes back although the device has purged its lost deletion', async () => {
+  const { connect, restore, till } = await openShop();
+  await connect();
+  await restore({ before: () => till.purgeTombstones() });
+  expect([pricesAt(till), till.status().state]).toEqual([BACKED_UP, 'current']);
+});
+
+test('an unsent write stays, and the dropped copies delete nothing later', async () => {
+  const { connect, pass, restore, till } = await openShop();
+  await till.keys('prices').set('own', 1);
+  await connect();
+  const restored = await restore();
+  expect([pricesAt(till), till.get('own', 'prices')]).toEqual([BACKED_UP, 1]);
   await restored.keys('prices').set('junk', 'again');
-  await restored.engine.devices.update('till', { grants: [{ may: 'write', namespaces: ['*'] }] });
+  await restored.engine.devices.update('till', ALL);
   await pass();
-  for (const site of [restored, till]) {
+  for (const site of [restored, till])
     expect(['junk', 'own'].map((key) => site.get(key, 'prices'))).toEqual(['again', 1]);
-  }
+});
+
+test('a key that the device has once written follows the hub too', async () => {
+  const { connect, hub, pass, restore, till } = await openShop();
+  await hub.engine.devices.update('till', ALL);
+  await connect();
+  await till.keys('prices').set('tea', { price: 3 });
+  await pass();
+  await hub.engine.devices.update('till', { grants: GRANTS });
+  await restore();
+  expect([pricesAt(till), till.status().state]).toEqual([BACKED_UP, 'current']);
+});
+
+test('they return if a device that may write brings them back later', async () => {
+  const { connect, hub, pass, restore, till, world } = await openShop();
+  await hub.engine.devices.add('manager', ALL);
+  const manager = await world.site('manager', { namespaces: NAMESPACES, peers: ['hub'] });
+  await connect();
+  const restored = await restore({ before: async () => manager.engine.pause() });
+  expect(pricesAt(till)).toEqual(BACKED_UP);
+  manager.engine.resume();
+  await pass(10_000);
+  for (const site of [restored, till])
+    expect(pricesAt(site)).toEqual([{ price: 1, isOffer: true }, undefined, 0]);
+});
+
+test('a device follows its hub although it has room for few of the records', async () => {
+  const { connect, hub, pass, restore, till } = await openShop({ receiver: { maxConflicts: 20 } });
+  await connect();
+  const keys = hub.keys('prices');
+  await restore({
+    before: async () => {
+      await Promise.all(Array.from({ length: 100 }, (_, at) => keys.set(`new-${at}`, at)));
+      await pass();
+    },
+  });
+  expect([till.machine.siteLog.sizeOf('prices'), till.status().state]).toEqual([2, 'current']);
 });
