@@ -1,56 +1,94 @@
-// The transactions at this site that have written several namespaces. A hub must get such a
-// transaction whole or not at all, so a missing grant for one namespace holds back the others.
+// The keys that a device holds back. A hub must get a transaction whole or not at all, so a missing
+// grant for one namespace holds back the transaction's other keys. A later write to such a key
+// builds on it, and waits too, with the rest of its own transaction.
 import { isExpiry, isLeaseEnd } from '../../kv/internal.ts';
 import type { SiteLog, Version } from '../../versions/index.ts';
 import type { Confirmed } from '../peers/confirmed.ts';
-import { isWrittenHere, METADATA_NAMESPACE } from '../protocol/index.ts';
+import { isWrittenHere, METADATA_NAMESPACE, type Withheld } from '../protocol/index.ts';
 
-export class JointWrites {
+/** The first and the last revision that transactions hold back. */
+type HeldRange = readonly [first: number, last: number];
+
+export class JointWrites implements Withheld {
+  namespaces: readonly string[] = [];
   readonly #log: SiteLog;
-  /** The revision of the last transaction for each set of namespaces, which are joined by `/`. */
-  readonly #latest = new Map<string, number>();
-  /** The log has been read from `#start` up to `#revision`. */
-  #start = Number.POSITIVE_INFINITY;
-  #revision = 0;
+  readonly #denied: readonly string[];
+  readonly #sent: readonly string[];
+  /** By namespace and key. */
+  readonly #held = new Map<string, Map<string, HeldRange>>();
+  #confirmed: Confirmed = new Map();
+  /** The log has been read up to here. */
+  #revision: number | undefined;
 
-  constructor(log: SiteLog) {
+  /** `denied` are the namespaces with changes that cannot be sent, and `sent` the writable ones. */
+  constructor(log: SiteLog, denied: readonly string[], sent: readonly string[]) {
     this.#log = log;
+    this.#denied = denied;
+    this.#sent = sent;
   }
 
-  /** Those of `sent` that an unconfirmed transaction ties to `denied`, also through each other. */
-  tiedTo(
-    denied: readonly string[],
-    sent: readonly string[],
-    confirmed: Confirmed,
-  ): readonly string[] {
+  /** Reads the new transactions. Call it before each use. */
+  follow(confirmed: Confirmed): void {
     const since = (namespace: string) => confirmed.get(namespace) ?? 0;
-    const start = Math.min(...sent.map(since));
-    if (start < this.#start) [this.#start, this.#revision] = [start, start];
-    for (const versions of jointWritesAfter(this.#log, this.#revision)) {
-      const names = new Set(versions.map(({ namespace }) => namespace));
-      this.#latest.set([...names].sort().join('/'), (versions.at(-1) as Version).revision);
-    }
+    // A restored hub has lost changes.
+    if ([...this.#confirmed].some(([each, last]) => since(each) < last)) this.#revision = undefined;
+    this.#confirmed = confirmed;
+    const after = this.#revision ?? Math.min(...this.#sent.map(since));
+    const transactions = Array.from(jointWritesAfter(this.#log, after), (versions) =>
+      versions.filter(({ namespace, revision }) => since(namespace) < revision),
+    );
     this.#revision = this.#log.revision;
-    const held = new Set(denied);
-    for (const namespace of held) {
-      for (const [names, revision] of this.#latest) {
-        const unconfirmed = names.split('/').filter((each) => since(each) < revision);
-        if (!unconfirmed.includes(namespace)) continue;
-        for (const each of unconfirmed) if (sent.includes(each)) held.add(each);
-      }
+    // A discard brings the earlier unsent writes of these keys back, so those wait too.
+    for (const versions of transactions) {
+      if (versions.some(({ namespace }) => this.#denied.includes(namespace)))
+        this.#hold(versions, 0);
     }
-    return sent.filter((each) => held.has(each));
+    for (const versions of transactions) {
+      if (versions.some((each) => this.#holds(each))) this.#hold(versions);
+    }
+    this.namespaces = this.#sent.filter((namespace) => {
+      for (const [, last] of this.#held.get(namespace)?.values() ?? [])
+        if (last > since(namespace)) return true;
+      return false;
+    });
+  }
+
+  sendable(version: Version): Version | undefined {
+    if (!this.#holds(version)) return version;
+    const { key, namespace } = version;
+    const [first = 0] = this.#held.get(namespace)?.get(key) ?? [];
+    return first > 0 ? this.#log.latest(namespace, key, first - 1) : undefined;
+  }
+
+  /** The number of keys in a namespace whose latest change up to `end` is held back. */
+  countIn(namespace: string, end: number): number {
+    const keys = [...(this.#held.get(namespace)?.keys() ?? [])];
+    return keys.filter((key) => (this.#log.latest(namespace, key)?.revision ?? 0) <= end).length;
+  }
+
+  #holds({ key, namespace, revision }: Version): boolean {
+    const [first = Infinity] = this.#held.get(namespace)?.get(key) ?? [];
+    return revision >= first;
+  }
+
+  #hold(versions: readonly Version[], from?: number): void {
+    for (const { key, namespace, revision } of versions) {
+      if (!this.#sent.includes(namespace)) continue;
+      const keys = this.#held.get(namespace) ?? new Map<string, HeldRange>();
+      const [first, last] = keys.get(key) ?? [revision, revision];
+      keys.set(key, [Math.min(first, from ?? revision), Math.max(last, revision)]);
+      this.#held.set(namespace, keys);
+    }
   }
 }
 
-/** The versions of each such transaction after a revision, as far as the log has them. */
+/** This site's transactions of several keys after a revision, as far as the log has them. */
 export function* jointWritesAfter(log: SiteLog, revision: number): Iterable<readonly Version[]> {
+  const isByUser = (each: Version) =>
+    each.namespace !== METADATA_NAMESPACE && isWrittenHere(log, each) && !hasRunOut(each);
   for (let next = log.after(Math.max(revision, log.floor)); next; next = log.after(next.revision)) {
     const { versions } = next;
-    const isJoint = versions.some(({ namespace }) => namespace !== versions[0]?.namespace);
-    const isByUser = (each: Version) =>
-      each.namespace !== METADATA_NAMESPACE && isWrittenHere(log, each) && !hasRunOut(each);
-    if (isJoint && versions.every(isByUser)) yield versions;
+    if (versions.length > 1 && versions.every(isByUser)) yield versions;
   }
 }
 

@@ -28,5 +28,6 @@ export function provenDuringScan(
   const epochs = Object.keys(own);
   const written = versions.filter(({ stamp }) => epochs.some((site) => site in stamp.ctx));
   const namespaces = new Set(written.map(({ namespace }) => namespace));
-  return Array.from(namespaces, (namespace) => [copiedScope(next, namespace), own]);
+  const proven = [...namespaces].filter((each) => next.namespaces.includes(each));
+  return proven.map((namespace) => [copiedScope(next, namespace), own]);
 }

@@ -149,10 +149,93 @@ test.each([[['submitted']], [[]]])('a transaction waits as a whole: %j', async (
   await pass();
   const report = () => ['drafts', 'submitted'].map((namespace) => hub.get('17', namespace));
   expect([report(), hub.get('note', 'notes')]).toEqual([['leak', undefined], 1]);
-  const reason = expect.stringContaining('"drafts" stay here, because a transaction');
+  const reason = expect.stringContaining('"drafts" stay here, because their transactions');
   expect(again.status()).toMatchObject({ state: 'syncing', unsent: 2, reason });
   await grant(ALL);
   expect([report(), again.status().state]).toEqual([[undefined, 'leak'], 'current']);
+});
+
+const setAll = (site, value, ...names) =>
+  proposeWrites(site.proposer, {
+    writes: names.map((name) => {
+      const [namespace, key] = name.split('/');
+      return { namespace, key, content: Buffer.from(JSON.stringify(value)) };
+    }),
+  });
+const getAll = (site, ...names) => names.map((name) => site.get(...name.split('/').reverse()));
+
+test.each([[['submitted']], [[]]])('other keys pass a transaction that waits: %j', async (read) => {
+  const { grant, hub, laptop, narrowAfter, pass, restart, submit, world } = await openLaptop();
+  await narrowAfter(async () => {
+    await laptop.keys('drafts').set('before', 1);
+    await submit();
+    await laptop.keys('drafts').set('after', 1);
+  }, read);
+  await laptop.keys('drafts').set('online', 1);
+  await pass();
+  expect(getAll(hub, 'drafts/before', 'drafts/after', 'drafts/online')).toEqual([1, 1, 1]);
+  expect(laptop.status()).toMatchObject({ state: 'syncing', unsent: 2 });
+  world.lines.cut('hub');
+  const again = await restart(laptop);
+  await setAll(again, 1, 'drafts/offline', 'notes/offline');
+  await again.keys('drafts').delete('before');
+  expect(again.status().unsent).toBe(5);
+  world.lines.heal();
+  again.engine.resume();
+  await pass();
+  const names = ['drafts/offline', 'notes/offline', 'drafts/before', 'drafts/17', 'submitted/17'];
+  expect(getAll(hub, ...names)).toEqual([1, 1, undefined, 'leak', undefined]);
+  expect(again.status()).toMatchObject({ state: 'syncing', unsent: 2 });
+  await grant(ALL);
+  expect(getAll(hub, ...names)).toEqual([1, 1, undefined, undefined, 'leak']);
+  expect(again.status().state).toBe('current');
+});
+
+test.each(['offline', 'online'])('what builds on a waiting key waits too: %s', async (when) => {
+  const { hub, laptop, narrowAfter, pass, submit, world } = await openLaptop();
+  const work = async () => {
+    await setAll(laptop, 'free', 'notes/a', 'notes/b');
+    await setAll(laptop, 'tied', 'drafts/17', 'notes/a');
+    await laptop.keys('notes').set('a', 'later');
+  };
+  await narrowAfter(async () => {
+    await submit();
+    if (when === 'offline') await work();
+  });
+  if (when === 'online') await work();
+  await pass();
+  const names = ['drafts/17', 'notes/a', 'notes/b'];
+  expect(getAll(hub, ...names)).toEqual(['leak', 'free', 'free']);
+  await world.value(laptop.engine.discardUnsent('submitted'));
+  await pass();
+  expect(getAll(hub, ...names)).toEqual(['tied', 'later', 'free']);
+  expect(laptop.status().state).toBe('current');
+});
+
+test('a waiting key does not pass for deleted on a device that has purged tombstones', async () => {
+  const { hub, laptop, narrowAfter, pass } = await openLaptop();
+  await laptop.keys('drafts').set('gone', 1);
+  await laptop.keys('drafts').delete('gone');
+  await pass();
+  await laptop.purgeTombstones();
+  await pass();
+  await narrowAfter(() => setAll(laptop, 'edited', 'drafts/17', 'submitted/17'));
+  await pass();
+  expect(hub.get('17', 'drafts')).toBe('leak');
+});
+
+test('other keys pass a transaction from before the first contact', async () => {
+  const { hub, openTill, pass } = await openHub();
+  const till = await openTill({ peers: [] });
+  await setAll(till, 1, 'prices/tea', 'shop/tied');
+  await till.keys().set('free', 1);
+  till.engine.addPeer({ site: 'hub', addresses: ['hub'] });
+  await pass();
+  expect([...getAll(hub, 'shop/tied', 'shop/free'), till.status().unsent]).toEqual([
+    undefined,
+    1,
+    2,
+  ]);
 });
 
 test.each(['leak', 'edited'])('a transaction is discarded as a whole: %s', async (draft) => {
