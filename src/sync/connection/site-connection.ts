@@ -161,7 +161,11 @@ export class SiteConnection {
 /** Other refusals have the same code, so only the message tells them apart. */
 function isUnknownSecret(error: unknown): boolean {
   const { code, message = '' } = (error ?? {}) as Partial<CoxswainError>;
-  return code === 'ERR_PEER_REFUSED' && message.startsWith('the secret is unknown');
+  return code === 'ERR_PEER_REFUSED' && saysUnknownSecret(message);
+}
+
+export function saysUnknownSecret(message: string): boolean {
+  return message.startsWith('the secret is unknown');
 }
 
 /** A custom carrier may pass through socket errors, such as ECONNRESET. */

@@ -19,6 +19,7 @@ export interface ConfirmedRestore {
 export const RESTORED_KEY = 'restored';
 /** Its revision is the result of the confirmation, also for a call that is repeated. */
 const RESUMED_KEY = 'resumed';
+const WAITS = 'was restored, and waits for its operator';
 const CAUSES: Readonly<Record<RestoreCause, string>> = {
   hub: 'its backup may have revoked devices and outdated grants',
   'point-in-time': 'its peers would send back the writes that the restore has discarded',
@@ -33,9 +34,14 @@ export function whyWaiting({ log, name }: LocalSite): string | undefined {
   const cause = restoreCauseIn(log);
   if (cause === undefined) return undefined;
   return (
-    `${name} was restored, and waits for its operator, because ${CAUSES[cause]}. ` +
+    `${name} ${WAITS}, because ${CAUSES[cause]}. ` +
     `At ${name}, run \`coxswain peers resume\`, or call sync.confirmRestore()`
   );
+}
+
+/** True if a peer has answered with this message because that peer waits. */
+export function saysWaiting(message: string): boolean {
+  return message.includes(WAITS);
 }
 
 /** The error is retryable, so a device does not take it for a revocation. */

@@ -38,6 +38,10 @@ export class SkippedChanges {
     return this.#changes.values();
   }
 
+  get size(): number {
+    return this.#changes.size;
+  }
+
   get keys(): Iterable<string> {
     return this.#changes.keys();
   }

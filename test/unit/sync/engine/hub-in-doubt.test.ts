@@ -1,0 +1,52 @@
+// A hub that waits after a restore, or does not know a device, may lack what it has once confirmed.
+import { CoxswainError } from 'coxswain';
+import { expect, test } from 'vitest';
+import { metadataWrite } from '../../../../src/sync/common/metadata-keys.ts';
+import { openHub } from '../../../support/sync/open-hub.ts';
+
+/** The till has delivered two orders, of which the image of its hub has one. */
+async function openShop() {
+  const parts = await openHub();
+  const { hub, openTill, pass } = parts;
+  await hub.keys('prices').set('tea', 3);
+  const till = await openTill();
+  await till.keys().set('early', 1);
+  await pass();
+  const image = await hub.image();
+  await till.keys().set('late', 1);
+  await pass();
+  return { ...parts, image, till };
+}
+
+test('all own changes count as unsent until the restored hub is resumed', async () => {
+  const { hub, image, pass, start, till, world } = await openShop();
+  till.engine.pause();
+  await world.value(hub.engine.close());
+  const restored = await start(image);
+  const writes = [metadataWrite('restored', { cause: 'hub' })];
+  await restored.proposer.propose({ type: 'write', writes });
+  till.engine.resume();
+  await pass();
+  expect(till.status()).toMatchObject({ state: 'syncing', unsent: 2 });
+  await expect(world.value(till.engine.waitFor('hub'))).rejects.toThrow('was restored');
+  world.lines.cut('hub');
+  await pass(70_000);
+  expect(till.status().unsent).toBe(2);
+  world.lines.heal();
+  await world.value(restored.engine.confirmRestore());
+  await pass(70_000);
+  expect([restored.get('late'), till.status().unsent]).toEqual([1, 0]);
+  world.lines.cut('hub');
+  await till.keys().set('offline', 1);
+  await pass(70_000);
+  expect(till.status().unsent).toBe(1);
+});
+
+test('they also count while the hub does not know the secret', async () => {
+  const { pass, till, world } = await openShop();
+  world.lines.onRequest = () => {
+    throw new CoxswainError('ERR_PEER_REFUSED', 'the secret is unknown');
+  };
+  await pass(70_000);
+  expect(till.status()).toMatchObject({ state: 'refused', unsent: 2 });
+});
