@@ -23,9 +23,14 @@ const reader = new MsgpackReader(MAX_ITEMS);
 
 export const LOSER_READER: LoserReader = {
   recordsOf: conflictsOf,
-  toSend(stored, peer) {
+  toSend(stored, { notVia, writer }) {
+    // Spares a hub from decoding all records for each of its devices.
+    if (writer !== undefined && !mentions(stored, writer)) return;
     const record = losingRecordIn(stored);
-    if (record === undefined || (peer !== undefined && record.via?.includes(peer))) return;
+    if (record === undefined || (notVia !== undefined && record.via?.includes(notVia))) return;
+    const { source, target } = record.conflict;
+    const writers = [source, target].map(({ stamp }) => siteNameOf(stamp.dot.site));
+    if (writer !== undefined && !writers.includes(writer)) return;
     if (faultOfLimits(stored) === undefined) return stored;
     // Of the two sides of a merge, the target is the one that was not sent to this site.
     const loser = record.conflict[record.outcome === 'target' ? 'source' : 'target'];
@@ -67,6 +72,11 @@ export function receivedRecord(sent: Version, namespace: string): ConflictRecord
     decidedAt,
     via: [...new Set([...via, siteNameOf(sent.stamp.dot.site)])],
   };
+}
+
+function mentions({ content }: Version, text: string): boolean {
+  if (content === undefined) return false;
+  return Buffer.from(content.buffer, content.byteOffset, content.length).includes(text);
 }
 
 function recordOfLoser({ labels: _, ...sent }: Version, namespace: string): ConflictRecord {

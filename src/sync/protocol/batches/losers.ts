@@ -2,7 +2,8 @@
 // without its record a write that has lost would exist at no other site.
 //
 // A record travels like a version: with its transaction, or before the first page of a scan. After
-// an upgrade or a change of grants, a site asks for all records once. A hub sends its devices none.
+// an upgrade or a change of grants, a site asks for all records once. A hub sends a record only to
+// the devices that have written its sides, and gets it back from those after a restore.
 import { type SiteLog, siteNameOf, type Version } from '../../../versions/index.ts';
 import { BatchBudget } from '../formats/batch-budget.ts';
 import type { Checkpoint } from '../formats/checkpoint.ts';
@@ -14,30 +15,39 @@ export class SentLosers {
   readonly #log: SiteLog;
   readonly #reader: LoserReader | undefined;
   readonly #peer: string;
+  readonly #isForHub: boolean;
+  /** Set if the peer is a device. */
+  readonly #writer: string | undefined;
   /** The namespaces of records, sorted. */
-  readonly #namespaces: readonly string[];
+  readonly namespaces: readonly string[];
 
   constructor(
     { log, losers }: SyncMetadata,
-    { access, site, takesLosers }: SiteHeader,
+    { access, readOnly, site, takesLosers }: SiteHeader,
     shared: readonly string[],
   ) {
-    const reader = takesLosers && access === undefined ? losers : undefined;
+    const reader = takesLosers ? losers : undefined;
     this.#log = log;
     this.#reader = reader;
     this.#peer = siteNameOf(site);
-    this.#namespaces = reader ? shared.map((each) => reader.recordsOf(each)).sort() : [];
+    this.#isForHub = readOnly !== undefined;
+    this.#writer = access && this.#peer;
+    this.namespaces = reader ? shared.map((each) => reader.recordsOf(each)).sort() : [];
   }
 
-  /** What to send for a version in the log. Undefined unless it is a record that the peer needs. */
-  inLog(version: Version): Version | undefined {
-    const isRecord = this.#namespaces.includes(version.namespace);
-    return isRecord ? this.#reader?.toSend(version, this.#peer) : undefined;
+  /**
+   * What to send for a version in the log. Undefined unless it is a record that the peer needs.
+   * `isEcho`: its transaction came from the peer's present epoch.
+   */
+  inLog(version: Version, isEcho: boolean): Version | undefined {
+    if (!this.namespaces.includes(version.namespace)) return undefined;
+    const notVia = isEcho || !this.#isForHub ? this.#peer : undefined;
+    return this.#reader?.toSend(version, { notVia, writer: this.#writer });
   }
 
   /** Begins a scan of the records that were written after `since`, if there may be any. */
   scanAfter(since: number): Pick<Checkpoint, 'losers'> {
-    const namespace = this.#namespaces.find((each) => this.#log.sizeOf?.(each) !== 0);
+    const namespace = this.namespaces.find((each) => this.#log.sizeOf?.(each) !== 0);
     return namespace === undefined ? {} : { losers: { namespace, afterKey: '', since } };
   }
 
@@ -49,11 +59,13 @@ export class SentLosers {
     const { losers: scan, ...rest } = checkpoint;
     if (scan === undefined) return { versions: [], next: checkpoint };
     const budget = new BatchBudget(limits);
+    const filter = { writer: this.#writer };
     const versions: Version[] = [];
-    for (const namespace of this.#namespaces.filter((each) => each >= scan.namespace)) {
+    for (const namespace of this.namespaces.filter((each) => each >= scan.namespace)) {
       let afterKey = namespace === scan.namespace ? scan.afterKey : '';
       for (const stored of this.#log.behind(namespace, afterKey)) {
-        const sent = stored.revision > scan.since ? this.#reader?.toSend(stored) : undefined;
+        const sent =
+          stored.revision > scan.since ? this.#reader?.toSend(stored, filter) : undefined;
         if (sent && !budget.tryAdd([sent])) {
           return { versions, next: { ...rest, losers: { ...scan, namespace, afterKey } } };
         }

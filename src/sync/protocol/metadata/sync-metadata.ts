@@ -24,8 +24,16 @@ interface PresentVector extends Pick<SiteLog, 'revision' | 'site'> {
 export interface LoserReader {
   /** The namespace with the records about a namespace. */
   recordsOf(namespace: string): string;
-  /** Undefined if the record has no loser, or has come through the site with this name. */
-  toSend(stored: Version, peer?: string): Version | undefined;
+  /** Undefined if the record has no loser, or does not pass the filter. */
+  toSend(stored: Version, filter: LoserFilter): Version | undefined;
+}
+
+/** Each field is the name of a site. */
+export interface LoserFilter {
+  /** The record must not have come through this site. */
+  readonly notVia?: string | undefined;
+  /** This site must have written one of the two sides. */
+  readonly writer?: string | undefined;
 }
 
 export class SyncMetadata {

@@ -161,6 +161,66 @@ test('the hub gets the losers of a device, and sends them to no other device', a
   expect([other.get('k'), await losersAt(other)]).toEqual(['hub k', []]);
 });
 
+/** The write of the till loses at the hub, against that of another device. */
+async function loseAtHub() {
+  const parts = await openHub();
+  const { hub, openTill, pass, world: on } = parts;
+  const open = async (name) => {
+    await hub.engine.devices.add(name, { grants: [{ may: 'write', namespaces: ['shop'] }] });
+    return on.site(name, { peers: ['hub'] });
+  };
+  const [winner, other] = [await open('winner'), await open('other')];
+  const till = await openTill({ peers: [onDemand('hub')] });
+  await run(till, 'both', 'hub', on);
+  await pass();
+  const image = await hub.image();
+  winner.engine.pause();
+  for (const site of [till, winner]) {
+    await site.keys().set('k', `${site.name} k`);
+    await pass(10);
+  }
+  await run(till, 'push', 'hub', on);
+  winner.engine.removePeer('hub');
+  winner.engine.addPeer(onDemand('hub'));
+  await run(winner, 'push', 'hub', on);
+  expect(await losersAt(hub)).toEqual(['till k']);
+  const connect = async () => {
+    for (const { engine } of [till, winner]) {
+      engine.removePeer('hub');
+      engine.addPeer({ site: 'hub', addresses: ['hub'] });
+    }
+    await pass();
+  };
+  return { ...parts, connect, image, other, till, winner };
+}
+
+test.each([
+  ['its log', async () => undefined],
+  ['a scan', compact],
+])('a hub sends a record from %s to its two writers, who return it', async (_, prepare) => {
+  const { connect, hub, image, other, pass, start, till, winner, world: on } = await loseAtHub();
+  await prepare(hub);
+  await connect();
+  const losers = await Promise.all([till, winner, other].map(losersAt));
+  expect(losers).toEqual([['till k'], ['till k'], []]);
+  await on.value(hub.engine.close());
+  const restored = await start(image);
+  await pass(70_000);
+  expect([restored.get('k'), await losersAt(restored)]).toEqual(['winner k', ['till k']]);
+});
+
+test('a writer that may no longer read the namespace gets no record', async () => {
+  const { connect, hub, till, world: on } = await loseAtHub();
+  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['prices'] }] });
+  let seen = '';
+  on.lines.onResponse = ({ bytes, from }) => {
+    if (from === 'till') seen += Buffer.from(bytes);
+    return bytes;
+  };
+  await connect();
+  expect([await losersAt(till), seen.includes('winner k')]).toEqual([[], false]);
+});
+
 test('a loser in a namespace that has become read-only is sent with the next grant', async () => {
   const { hub, openTill, pass, world: on } = await openHub();
   const grant = (may) =>
