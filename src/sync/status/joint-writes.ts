@@ -11,6 +11,7 @@ type HeldRange = readonly [first: number, last: number];
 
 export class JointWrites implements Withheld {
   namespaces: readonly string[] = [];
+  isScanned = false;
   readonly #log: SiteLog;
   readonly #denied: readonly string[];
   readonly #sent: readonly string[];

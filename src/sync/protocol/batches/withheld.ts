@@ -7,13 +7,20 @@ import type { BatchLimits, SiteHeader, VersionBatch } from '../formats/messages.
 import { readPage } from '../scans/read-page.ts';
 
 /** A page of a scan, and the checkpoint after it. */
-export type ScannedPage = Pick<VersionBatch, 'next' | 'page' | 'versions'>;
+export type PageAndCheckpoint = Pick<VersionBatch, 'next' | 'page' | 'versions'>;
 
 /** True if the checkpoint's scan has ended, except for the namespaces with held keys. */
 export function isInWithheld({ checkpoint, withheld }: SiteHeader): boolean {
   const { isRescan, namespaces = [], scan } = checkpoint ?? {};
   if (!isRescan || scan === undefined || namespaces.includes(scan.namespace)) return false;
   return withheld?.namespaces.includes(scan.namespace) === true;
+}
+
+/** True if the checkpoint's scan has yet to read all namespaces with held keys. */
+export function isBeforeWithheld(header: SiteHeader): boolean {
+  const scan = header.checkpoint?.scan;
+  if (!isInWithheld(header)) return scan !== undefined;
+  return scan?.namespace === header.withheld?.namespaces[0] && scan?.afterKey === '';
 }
 
 /** Continues an ended scan with the first namespace after `done` that has held keys. */
@@ -30,7 +37,7 @@ export function readWithheldPage(
   { cursor, namespaces }: Checkpoint,
   scan: Scan,
   limits: BatchLimits,
-): ScannedPage {
+): PageAndCheckpoint {
   const { same, upTo, versions } = readPage(log, scan, limits, header.digests);
   const { namespace } = scan;
   return {

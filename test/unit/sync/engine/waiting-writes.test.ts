@@ -212,6 +212,20 @@ test.each(['offline', 'online'])('what builds on a waiting key waits too: %s', a
   expect(laptop.status().state).toBe('current');
 });
 
+test('a discard frees what was tied to it, while another transaction still waits', async () => {
+  const { grant, hub, laptop, pass, world } = await openLaptop();
+  laptop.engine.pause();
+  await setAll(laptop, 1, 'submitted/a', 'drafts/a');
+  await setAll(laptop, 1, 'notes/b', 'drafts/b');
+  await setAll(laptop, 2, 'drafts/a', 'drafts/c');
+  await grant(['drafts'], ['notes', 'submitted']);
+  laptop.engine.resume();
+  await pass();
+  await world.value(laptop.engine.discardUnsent('submitted'));
+  await pass();
+  expect(getAll(hub, 'drafts/a', 'drafts/b', 'drafts/c')).toEqual([2, undefined, 2]);
+});
+
 test('a waiting key does not pass for deleted on a device that has purged tombstones', async () => {
   const { hub, laptop, narrowAfter, pass } = await openLaptop();
   await laptop.keys('drafts').set('gone', 1);
