@@ -17,8 +17,8 @@ export const MERGES: readonly Mutant[] = fromRows('docs/guide/sites.md', [
     'objects-travel-unmarked',
     'a site sends objects without their field marks',
     'src/sync/server/sync-server.ts',
-    'return site.marker.mark(withBatchHeads(site.log, told, latest));',
-    'return withBatchHeads(site.log, told, latest);',
+    'return site.marker.mark(withBatchHeads(site.log, batch, latest));',
+    'return withBatchHeads(site.log, batch, latest);',
   ],
   [
     'removed-field-returns',
