@@ -207,6 +207,15 @@ export class NamespaceLogs {
     }
   }
 
+  /** The kept writes of the transactions that end after `revision`, the oldest first. */
+  *writesEndingAfter(namespace: string, revision: number): Generator<KeptWrite> {
+    const kept = this.#logs.get(namespace)?.kept;
+    if (kept === undefined) return;
+    let at = countUpTo(kept, revision);
+    while (at > 0 && (kept.at(at - 1) as KeptWrite).end > revision) at--;
+    for (; at < kept.length; at++) yield kept.at(at) as KeptWrite;
+  }
+
   /** For the digest, which has the ends of transactions already. */
   summary(): Omit<StoredNamespaceLogs, 'ends'> {
     const floors = JSON.stringify([...this.#floors].sort(byName));

@@ -169,3 +169,38 @@ test.each(seeds)('readable states are exact, also on a restored member: seed %i'
     expect(observe(copy)).toEqual(observe(site));
   }
 });
+
+test.each(seeds)('a watch sees each change that its namespace has kept: seed %i', async (seed) => {
+  const draw = new Random(seed, 'watches');
+  const site = await TestMachine.create({ site: 'eu@1', keepRevisions: 12, keepVersions: 2 });
+  const known = [];
+  let kept = 0;
+  const changeOrCode = (revision, watched) => {
+    try {
+      return site.machine.changeAfter(revision, watched);
+    } catch ({ code }) {
+      return code;
+    }
+  };
+  for (let step = 0; step < 400; step++) {
+    const before = site.machine.revision;
+    site.apply(commandOf(draw, site));
+    for (const namespace of NAMESPACES) {
+      const all = { name: `${namespace}/`, isPrefix: true };
+      const change = changeOrCode(before, all);
+      if (typeof change !== 'object') continue;
+      const name = `${namespace}/${change.versions[0].key}`;
+      const some = [true, false].map((isPrefix) => ({ name, isPrefix }));
+      const from = draw.pick([before, change.versions[0].revision - 1]);
+      for (const watched of [all, ...some]) {
+        known.push({ namespace, from, watched, change: changeOrCode(from, watched) });
+      }
+    }
+    for (const { change, from, namespace, watched } of known.slice(-60)) {
+      const isStored = listAt(site, namespace, from) !== undefined;
+      expect(changeOrCode(from, watched)).toEqual(isStored ? change : 'ERR_COMPACTED');
+      if (isStored && changeOrCode(from, { name: '', isPrefix: true }) === 'ERR_COMPACTED') kept++;
+    }
+  }
+  expect(kept).toBeGreaterThan(100);
+});
