@@ -143,6 +143,16 @@ describe.skipIf(lacks('postgres', 'mariadb'))('from a server that is not in UTC'
     expect(await sides.to.rows(`select id from ${sides.table} where ${isRight}`)).toEqual([[1]]);
   });
 
+  test.each(['Europe/London', 'JST-9'])(
+    'an instant needs a zone in a process in %s',
+    async (zone) => {
+      const sides = await createIn('UTC', 'timestamptz', 'postgres', 'timestamp', '2026-07-01');
+      vi.stubEnv('TZ', zone);
+      onTestFinished(() => void vi.unstubAllEnvs());
+      await expect(sides.start()).rejects.toThrow("this process's time zone is");
+    },
+  );
+
   test('a time that the clocks have skipped is rejected', async () => {
     const sides = await createIn('UTC', 'timestamp', 'postgres', 'timestamptz', '2026-03-29 02:30');
     await expect((await sides.start(BERLIN)).caughtUp()).rejects.toThrow('have skipped');

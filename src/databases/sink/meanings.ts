@@ -63,7 +63,7 @@ function hasZone(column: SourceColumn): boolean | undefined {
  * read and write a local time in the zone of their process, whatever zone the server has.
  */
 function misreadTime(isInstant: boolean, zone: string | undefined): Misreading | undefined {
-  const other = zone ?? (isInstant ? undefined : zoneOfProcess());
+  const other = zone ?? zoneOfProcess();
   if (other === undefined) return undefined;
   const reading = isInstant ? 'an instant as its time in UTC' : 'a local time as a time in UTC';
   const owner = zone === undefined ? "this process's" : "the source's";
@@ -76,7 +76,7 @@ function misreadTime(isInstant: boolean, zone: string | undefined): Misreading |
 /** Undefined for UTC. A zone such as that of London equals UTC in one season. */
 function zoneOfProcess(): string | undefined {
   const isUtc = [0, 6].every((month) => new Date(2025, month).getTimezoneOffset() === 0);
-  return isUtc ? undefined : new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  return isUtc ? undefined : (new Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'not UTC');
 }
 
 export interface SortedChanges {
