@@ -152,8 +152,8 @@ export type ErrorCode =
   /**
    * A session has retried a command that was applied, but no member at hand has its result any
    * more. A state machine with `lastApplied` keeps the effects of a command over a restart, but not
-   * its result. A purge removes the results of all earlier commands, also those that were kept for
-   * an idempotency key.
+   * its result. A purge removes the results of all earlier commands, and the data in those that
+   * were kept for an idempotency key.
    *
    * - `applied`: The command was applied once, in a session at `index`. Do not send it again; read
    *   the state instead.

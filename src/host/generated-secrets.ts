@@ -34,8 +34,8 @@ export function ensureGenerated(name: GeneratedName): string {
   } catch (error) {
     throw invalidArgument(
       `no ${name} is set, and the generated one cannot be used (${messageOf(error)}). Set ` +
-        `COXSWAIN_${name.toUpperCase()} or the option ${name} to a random string of 16 ` +
-        'characters or more, the same in all processes',
+        `COXSWAIN_${name.toUpperCase()}, which only openCluster reads, or the option ${name} ` +
+        'to a random string of 16 characters or more, the same in all processes',
     );
   }
 }

@@ -410,7 +410,7 @@ describe.skipIf(!hasPromtool)('a site', () => {
     expect(await scrapes.fired()).toEqual(['sync-lag', 'sync-silent', 'sync-stalled']);
   });
 
-  test('raises an alert while it refuses records, as version 17 does if they are ahead', async () => {
+  test('raises an alert while version 17 refuses records whose clock is ahead', async () => {
     const { scrapes, us, watch } = await sites({ machineVersion: 17 });
     us.skewMs = 3_600_000;
     for (let minute = 0; minute < 7; minute++) {
