@@ -13,7 +13,7 @@ const STRICT: readonly Row[] = [
     'change-after-set-passes',
     'a change to an object that a LargeMap has copied is lost in silence',
     'src/machines/recorder/given-rows.ts',
-    'if (watched.isChanged && map.has(key))',
+    'if (lost !== undefined)',
     'if (false)',
   ],
   [
