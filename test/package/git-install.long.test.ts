@@ -62,7 +62,7 @@ it(
       'npm cannot reach its registry, and has not kept what it needs',
     );
     expect(failure).toBe('');
-    expect(runFirstExample(host)).toBe("[ '12A' ]\n[]\n");
+    expect(runFirstExample(host)).toBe('Anna\n');
   },
   2 * LONGEST_MS,
 );
