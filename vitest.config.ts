@@ -41,8 +41,6 @@ const SHORT_RUNS = [
   '--min-semi-space-size=64',
   '--max-semi-space-size=64',
   '--initial-old-space-size=1024',
-  // Later versions lack this flag.
-  ...(process.version.startsWith('v20.') ? ['--interrupt-budget=400000'] : []),
 ];
 
 /** Files run one after another in the same process, which loads the sources only once. */

@@ -50,27 +50,6 @@ install_seaweedfs() {
   install_from_conda "$downloads/seaweedfs" seaweedfs=4.18
 }
 
-# The tests of SQLite, and of code that depends on the version of Node.js. On Node.js 24, .ci/run
-# repeats one share of them, and .ci/search all.
-runtime_tests=(
-  sqlite databases/create-tables databases/cut-over databases/verify databases/convert
-  databases/suites databases/all-tables databases/usual-text databases/steady-writes
-  released/register contracts/tcp unit/host unit/file/log-thread unit/http/standards
-  node/answers cluster/write-order.slow.test cluster/transactional.slow.test
-)
-
-# Puts Node.js 24 first on the PATH of this shell.
-use_node24() {
-  [[ $(node --version) != v24.* ]] || return 0
-  if ! command -v micromamba >/dev/null; then
-    echo 'These tests need Node.js 24 on the PATH, or micromamba to install it.'
-    return 1
-  fi
-  install_from_conda "$downloads/node24" nodejs=24 || return
-  PATH=$downloads/node24/bin:$PATH
-  node --version
-}
-
 install_all() {
   local programs driver seaweedfs
   echo "node $(node --version), npm $(npm --version)"
@@ -79,9 +58,7 @@ install_all() {
   stage install_seaweedfs &
   seaweedfs=$!
   PATH=$PATH:$downloads/seaweedfs/bin:$downloads/prometheus/usr/bin
-  # The driver for SQLite may have to be compiled, so npm test does not install it by itself.
-  # Optimizing it would take minutes.
-  CFLAGS=-O0 CXXFLAGS=-O0 stage npm ci --prefix test/databases &
+  stage npm ci --prefix test/databases &
   driver=$!
   stage npm ci
   wait "$driver"

@@ -12,17 +12,15 @@ permissions:
 jobs:
   run:
     runs-on: ubuntu-latest
-    name: ${{ matrix.part }} on Node.js ${{ matrix.node }}
+    name: ${{ matrix.part }}
     timeout-minutes: 20
     strategy:
       fail-fast: false
-      # These parts include all tests of the part node24.
       matrix:
-        node: [20, 22, 24]
         part: [test, sim, verify, slow, e2e, long]
     # The script installs Debian's packages. --init reaps the processes that tests kill.
     container:
-      image: node:${{ matrix.node }}-bookworm
+      image: node:26-bookworm
       options: --init --shm-size=1g
     steps:
       - uses: actions/checkout@v4

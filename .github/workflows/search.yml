@@ -14,7 +14,7 @@ jobs:
     timeout-minutes: 180
     # The script installs Debian's packages. --init reaps the processes that tests kill.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --init --shm-size=1g
     steps:
       - uses: actions/checkout@v4

@@ -5,12 +5,7 @@ import { sharedMs, type WriterResult } from './steady-writer.ts';
 import type { FailoverSystem } from './systems.ts';
 
 export type MemberFault =
-  | 'kill'
-  | 'kill, lease reads'
-  | 'freeze'
-  | 'kill a follower'
-  | 'freeze a follower'
-  | DiskFault;
+  'kill' | 'kill, lease reads' | 'freeze' | 'kill a follower' | 'freeze a follower' | DiskFault;
 
 export interface RowFigures {
   readonly name: string;

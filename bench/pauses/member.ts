@@ -47,7 +47,7 @@ async function timed(kind: 'callMs' | 'keyMs', call: Promise<unknown>, sinceMs: 
 
 async function offer(kind: 'callMs' | 'keyMs', perSecond: number, call: () => Promise<unknown>) {
   const own = load;
-  for (let plannedMs = performance.now(); !own.isOver; ) {
+  for (let plannedMs = performance.now(); !own.isOver;) {
     void timed(kind, call(), plannedMs);
     plannedMs += 1000 / perSecond;
     if (plannedMs > performance.now()) await sleep(plannedMs - performance.now());

@@ -51,7 +51,7 @@ export class Appender {
   /** Begins anew at the end of the file. */
   async #write(batch: Uint8Array): Promise<void> {
     if (this.#at + batch.length > FILE_BYTES) this.#at = 0;
-    for (let done = 0; done < batch.length; ) {
+    for (let done = 0; done < batch.length;) {
       const left = batch.length - done;
       const { bytesWritten } = await writeAt(this.#file, batch, done, left, this.#at);
       done += bytesWritten;

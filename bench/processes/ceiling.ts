@@ -25,7 +25,7 @@ async function follow(): Promise<LoadTaker> {
       count.writeDoubleLE(bytes);
       leader.write(count);
     });
-    leader.on('data', (chunk) => appender.append(chunk));
+    leader.on('data', (chunk: Buffer) => appender.append(chunk));
   });
   await once(server.listen(0, LOOPBACK), 'listening');
   const act = () => Promise.reject(new Error('a follower takes no commands'));

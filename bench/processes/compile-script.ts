@@ -26,7 +26,7 @@ export async function compileScript(
   checkout: string = process.cwd(),
 ): Promise<string> {
   const outfile = join(folder, 'script.mjs');
-  const form = { bundle: true, platform: 'node', format: 'esm', target: 'node20' } as const;
+  const form = { bundle: true, platform: 'node', format: 'esm', target: 'node26' } as const;
   await build({
     ...form,
     entryPoints: [fileURLToPath(script)],

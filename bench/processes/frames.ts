@@ -13,7 +13,7 @@ export class Frames {
 
   constructor(socket: Socket, receive: (...frame: Frame) => void) {
     this.#socket = socket.setNoDelay(true);
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       this.#rest = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
       for (let frame = this.#take(); frame !== undefined; frame = this.#take()) receive(...frame);
     });

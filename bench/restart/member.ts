@@ -46,6 +46,6 @@ process.once('disconnect', () => process.exit());
 process.once('message', async (order) => {
   isWriting = false;
   if (order === 'close') await cluster.close(() => writing);
-  process.send?.(await writing, () => order === 'close' && process.disconnect());
+  process.send?.(await writing, () => order === 'close' && process.disconnect?.());
 });
 process.send?.({ firstWriteMs } satisfies MemberStarted);

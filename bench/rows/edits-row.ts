@@ -55,7 +55,7 @@ async function editAll(
     sites.map(({ machine }) => {
       return JSON.stringify(keys.map((key) => machine.siteLog.latest(NAMESPACE, key)?.stamp.dot));
     });
-  for (const untilMs = performance.now() + STUCK_MS; new Set(states()).size > 1; ) {
+  for (const untilMs = performance.now() + STUCK_MS; new Set(states()).size > 1;) {
     if (performance.now() > untilMs) throw new Error('the sites do not agree');
     await sleep(PAUSE_MS);
   }

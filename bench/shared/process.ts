@@ -65,7 +65,7 @@ process.on('message', async (order: SharedOrder) => {
   await current;
   const report: SharedWrites = { ...writes, isHolder: cluster.node !== undefined };
   writes = fresh();
-  process.send?.(report, () => order === 'close' && process.disconnect());
+  process.send?.(report, () => order === 'close' && process.disconnect?.());
 });
 await cluster.ready();
 process.send?.('ready');

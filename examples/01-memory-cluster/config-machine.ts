@@ -20,8 +20,7 @@ export type ConfigResult =
   | { readonly ok: false; readonly reason: 'exists' | 'missing' };
 
 export type ConfigQuery =
-  | { readonly type: 'get'; readonly key: string }
-  | { readonly type: 'size' };
+  { readonly type: 'get'; readonly key: string } | { readonly type: 'size' };
 
 /** What `get` finds, undefined when there is no such key; the number of keys for `size`. */
 export type ConfigAnswer = ConfigValue | undefined;

@@ -1,10 +1,10 @@
 # docker build -f examples/08-three-processes/Dockerfile -t configuration .
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /coxswain
 COPY . .
 RUN npm ci && npm pack
 
-FROM node:24-slim
+FROM node:26-slim
 COPY --from=build /coxswain/coxswain-*.tgz /tmp/
 RUN npm install --global /tmp/coxswain-*.tgz && mkdir /data && chown node /data
 USER node

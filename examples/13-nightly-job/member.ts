@@ -27,7 +27,7 @@ async function writeInvoices({ blockMs, night }: Order & { type: 'invoices' }): 
   const { ran } = await cluster.locks.once(`invoices ${night}`, async () => {
     tell({ type: 'works' });
     // A long calculation: meanwhile this process answers nobody and renews nothing.
-    for (const endMs = performance.now() + blockMs; performance.now() < endMs; );
+    for (const endMs = performance.now() + blockMs; performance.now() < endMs;);
     return [
       { namespace: 'invoices', key: night, content: Buffer.from(JSON.stringify({ by: id })) },
     ];

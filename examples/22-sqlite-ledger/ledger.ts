@@ -171,7 +171,7 @@ function* pagesOf(reader: SqliteConnection, end: () => unknown): Generator<Uint8
     for (const table of ['state', 'accounts', 'transfers']) {
       const sql = `SELECT rowid AS id, * FROM ${table} WHERE id > ? ORDER BY id LIMIT ${PAGE_ROWS}`;
       const page = reader.prepare(sql);
-      for (let rows = page.all(0) as { id: number }[]; rows.length > 0; ) {
+      for (let rows = page.all(0) as { id: number }[]; rows.length > 0;) {
         const values = rows.map((row) => Object.values(row).slice(1));
         yield Buffer.from(`${JSON.stringify([table, values])}\n`);
         rows = page.all(rows.at(-1)?.id ?? 0) as typeof rows;

@@ -148,7 +148,7 @@ function* activeProfiles(
   activate([...own, ...included]);
   // Before Spring Boot 2.4, a profile's own document could include further profiles.
   const waiting = new Set(all.filter((one) => one.conditions.length > 0 && includedBy(one).length));
-  for (let size = -1; size !== active.size; ) {
+  for (let size = -1; size !== active.size;) {
     size = active.size;
     for (const document of waiting) {
       yield;

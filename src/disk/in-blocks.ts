@@ -9,7 +9,7 @@ export async function* inBlocks(
   const block = new Uint8Array(BLOCK_BYTES);
   let used = 0;
   for await (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const part = chunk.subarray(at, at + BLOCK_BYTES - used);
       block.set(part, used);
       used += part.length;

@@ -61,7 +61,7 @@ function openFile(handle: FileHandle): OpenFile {
       return block.subarray(0, filled);
     },
     write: async (at, bytes) => {
-      for (let done = 0; done < bytes.length; ) {
+      for (let done = 0; done < bytes.length;) {
         done += (await handle.write(bytes, done, bytes.length - done, at + done)).bytesWritten;
       }
     },

@@ -25,7 +25,7 @@ export async function* checkSegment(
 ): AsyncIterable<number> {
   const name = segmentName(number);
   let last = before;
-  for (let at = HEADER_BYTES, count = WINDOW_BYTES; at < end; ) {
+  for (let at = HEADER_BYTES, count = WINDOW_BYTES; at < end;) {
     const from = at;
     // A file that stayed open while the caller pauses would keep its space on the disk.
     const file = await files.open(join(folder, name), 'read');

@@ -53,7 +53,7 @@ async function readSegment(
   let at = place.at;
   let damagedAt: number | undefined;
   try {
-    for (let bytes = MIN_BYTES; next < until; ) {
+    for (let bytes = MIN_BYTES; next < until;) {
       const window = await file.read(at, bytes);
       let end = 0;
       while (next < until) {

@@ -93,7 +93,7 @@ export async function recoverLog(
     const next = following?.number === header.number + 1 ? following.before : undefined;
     const scan = new SegmentScan(file, header, checksum);
     const until = next?.sequence ?? Number.POSITIVE_INFINITY;
-    for (let isMore = true; isMore; ) {
+    for (let isMore = true; isMore;) {
       await scan.run(until, (record, place) => {
         checkMark(record, mark);
         visit(record, header, place);
@@ -180,7 +180,7 @@ class SegmentScan {
   /** Reads up to this record, or until one is missing, damaged or from another place. */
   async run(until: number, visit: (record: LogRecord, at: number) => void): Promise<void> {
     const { bytes } = this.#file;
-    for (let count = WINDOW_BYTES; this.last.sequence < until; ) {
+    for (let count = WINDOW_BYTES; this.last.sequence < until;) {
       const from = this.end;
       const window = await this.#read(from, Math.min(count, bytes - from));
       const isCut = scanRecords(

@@ -39,7 +39,7 @@ export class SegmentReader implements SegmentFile {
 
   async #readBlocks(from: number, until: number): Promise<Uint8Array> {
     const bytes = new Uint8Array(Math.max(0, until - from));
-    for (let at = from; at < until; ) {
+    for (let at = from; at < until;) {
       const end = Math.min(until, at - (at % BLOCK_BYTES) + BLOCK_BYTES);
       const block = await this.#tryRead(at, end - at);
       if (block === undefined) this.lostUntil = Math.max(this.lostUntil, end);

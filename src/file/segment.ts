@@ -106,7 +106,7 @@ export function scanRecords(
   visit: (record: LogRecord, at: number) => void,
 ): boolean {
   let last = before;
-  for (let at = 0; last.sequence < until; ) {
+  for (let at = 0; last.sequence < until;) {
     const record = readRecord(bytes, at, seed, checksum);
     if (record === 'more') return true;
     if (record === undefined) return false;

@@ -67,7 +67,7 @@ export async function inBackground<R>(
     const startMs = clock.now();
     const turnMs = startMs - pausedMs;
     const budgetMs = turnMs < BUSY_TURN_MS ? 0 : Math.min(SHARE * turnMs, MAX_SHARE_MS);
-    for (let spentMs = 0; spentMs <= budgetMs; ) {
+    for (let spentMs = 0; spentMs <= budgetMs;) {
       const result = step();
       if (result !== undefined) return result;
       spentMs = Math.max(spentMs + MIN_STEP_MS, clock.now() - startMs);

@@ -114,7 +114,7 @@ export class FileTurns {
   ): Promise<T> {
     const { parts, reservation } = exchange;
     const uncounted = { ...reservation, hasRoom: () => true, hold: () => undefined };
-    for (const dueMs = parts.clock.now() + MAX_WAIT_MS.file; ; ) {
+    for (const dueMs = parts.clock.now() + MAX_WAIT_MS.file; ;) {
       await untilRoom(exchange, dueMs);
       await this.#enter(exchange, dueMs);
       try {

@@ -70,7 +70,7 @@ function dataEnds(index: Buffer): readonly number[] {
   const length = index.length - TRAILER_BYTES;
   const end = length - 4 * (1 + index.readUInt32LE(length - 4));
   const ends: number[] = [];
-  for (const numbers = new Varints(index); numbers.at < end; ) {
+  for (const numbers = new Varints(index); numbers.at < end;) {
     numbers.next();
     const keyBytes = numbers.next();
     numbers.next();

@@ -6,7 +6,7 @@
  */
 export function hasMoreValues(value: unknown, most: number): boolean {
   const pending = [value];
-  for (let count = 1; pending.length > 0; ) {
+  for (let count = 1; pending.length > 0;) {
     const owner = pending.pop();
     if (typeof owner !== 'object' || owner === null || ArrayBuffer.isView(owner)) continue;
     if (Array.isArray(owner) && count + owner.length > most) return true;

@@ -110,7 +110,7 @@ function linkBack<R extends Remains>(
       (other.snapshot?.index ?? 0) - (one.snapshot?.index ?? 0),
   );
   const steps: SalvageStep<R>[] = [];
-  for (let needed = last; needed.index > 0; ) {
+  for (let needed = last; needed.index > 0;) {
     const { index, term } = needed;
     const found = pieces.find(({ piece }) => index > piece.base.index && has(piece, needed));
     const snapshotOf = donors.find(({ snapshot }) => {

@@ -102,7 +102,7 @@ export async function* readEntries(
   unreadable?: (index: number, cause: unknown) => void,
 ): AsyncGenerator<readonly LogEntry[], void, undefined> {
   let most = MAX_READ_ENTRIES;
-  for (let at = from; at < until; ) {
+  for (let at = from; at < until;) {
     let entries: readonly LogEntry[];
     try {
       entries = await readLog(log, at, Math.min(until, at + most), MAX_READ_BYTES);

@@ -71,7 +71,7 @@ export function distributionOf({ buckets }: HistogramSnapshot, divisor: number):
     const bound = first * 2 ** power;
     // A bucket of durations ends at a whole number of microseconds, given in milliseconds.
     const endOf = (upTo: number) => (isTime ? Math.round(upTo * 1000) : upTo);
-    for (let next = buckets[at]; next !== undefined && endOf(next.upTo) <= bound; ) {
+    for (let next = buckets[at]; next !== undefined && endOf(next.upTo) <= bound;) {
       total += next.count;
       next = buckets[++at];
     }

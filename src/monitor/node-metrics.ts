@@ -14,11 +14,7 @@ import {
 
 type NodeLabels = Readonly<Record<string, string>>;
 type MetricValue =
-  | number
-  | boolean
-  | HistogramSnapshot
-  | Readonly<Record<string, number>>
-  | undefined;
+  number | boolean | HistogramSnapshot | Readonly<Record<string, number>> | undefined;
 
 /** The counters that have a label, and the name of that label. */
 const LABELS: Readonly<Record<string, string>> = {

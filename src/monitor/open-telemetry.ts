@@ -59,9 +59,7 @@ type HistogramValue = {
  * @inline
  */
 type MetricData =
-  | Data<0, HistogramValue>
-  | Data<2, number>
-  | (Data<3, number> & { readonly isMonotonic: true });
+  Data<0, HistogramValue> | Data<2, number> | (Data<3, number> & { readonly isMonotonic: true });
 
 /** The SDK's `CollectionResult`, which `collect` returns. */
 export interface CollectedMetrics {

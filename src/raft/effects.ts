@@ -199,12 +199,7 @@ export interface ReadIndex {
 
 /** The effects that concern snapshots. */
 export type SnapshotEffect =
-  | Restore
-  | TakeSnapshotNow
-  | ReceiveSnapshot
-  | StoreChunk
-  | KeepSnapshot
-  | PruneSnapshots;
+  Restore | TakeSnapshotNow | ReceiveSnapshot | StoreChunk | KeepSnapshot | PruneSnapshots;
 
 /** An action that `step` requests from its driver, such as a write or a message. */
 export type Effect =

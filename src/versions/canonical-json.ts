@@ -9,12 +9,7 @@ import { invalidArgument } from '../lib/error-helpers.ts';
 
 /** A value that JSON can hold. */
 export type JsonValue =
-  | null
-  | boolean
-  | number
-  | string
-  | readonly JsonValue[]
-  | { readonly [key: string]: JsonValue };
+  null | boolean | number | string | readonly JsonValue[] | { readonly [key: string]: JsonValue };
 
 /** A fixed limit, because the depth at which the stack overflows differs between machines. */
 const DEPTH_MAX = 1000;

@@ -17,7 +17,7 @@ test('a member that is killed at any step still heals, and keeps its damaged dat
   let [a, b, c] = await Promise.all([...'abc'].map((id) => open(optionsOf(id))));
   await allReady([a, b, c]);
   let step = 0;
-  for (let signal = 'SIGKILL'; signal === 'SIGKILL'; ) {
+  for (let signal = 'SIGKILL'; signal === 'SIGKILL';) {
     const text = `order-${++step}-`;
     await c.keys('orders').set(`${step}`, text);
     await c.keys('orders').get(`${step}`);

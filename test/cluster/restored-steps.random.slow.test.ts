@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { defineMachine } from 'coxswain';
 import { recover } from 'coxswain/maintenance';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { unusedStep } from '../../src/cluster/rules/unused-step.ts';
 import { clockAfter } from '../released/unpack.ts';

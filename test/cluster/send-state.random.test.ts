@@ -1,7 +1,7 @@
 // A state is logged in pieces, over a link that may lose, reorder or delay them.
 import { CoxswainError } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sendState } from '../../src/machines/hosting/supervision/send-state.ts';
 import { howMany } from '../support/how-many.ts';

@@ -32,7 +32,7 @@ async function slowWalks(before = (_) => undefined) {
     if (isSlow) before(this.state);
     const steps = captureView.call(this, purpose);
     steps.next();
-    for (const endMs = clock.now() + (isSlow ? 6000 : 600); clock.now() < endMs; ) yield;
+    for (const endMs = clock.now() + (isSlow ? 6000 : 600); clock.now() < endMs;) yield;
     return yield* steps;
   });
   async function payFor(ms) {

@@ -1,5 +1,5 @@
 // Cascades and foreign keys with more rows than fit into a batch.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 

@@ -7,7 +7,6 @@ const MANIFEST = {
   exports: { '.': './dist/index.js', './raft': './dist/raft/index.js' },
   scripts: { bench: 'node bench/main.ts' },
   dependencies: { msgpackr: '2.1.3' },
-  devDependencies: { '@oxc-project/runtime': '*' },
 };
 const CLEAN: Files = {
   'package.json': JSON.stringify(MANIFEST),

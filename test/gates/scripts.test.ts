@@ -43,9 +43,8 @@ describe('CI', () => {
 
   it('runs every part of .ci/run by default, and in the workflow', () => {
     const parts = read('.ci/run').match(/(?<=^part_)\w+/gm);
-    const onEachNode = parts.filter((part) => part !== 'node24');
     expect(read('.ci/run')).toContain(`all_parts=(${parts.join(' ')})`);
-    expect(read('.github/workflows/ci.yml')).toContain(`part: [${onEachNode.join(', ')}]`);
+    expect(read('.github/workflows/ci.yml')).toContain(`part: [${parts.join(', ')}]`);
   });
 
   it('runs every project of vitest.config.ts for commits, except that with fresh seeds', () => {

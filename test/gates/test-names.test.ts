@@ -1,7 +1,7 @@
 // A file's name decides where it runs, so a wrong name would leave a test out in silence.
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { REPOSITORY } from '../support/gates/temp-package.ts';
 import { TEST_SEED } from '../support/seed.ts';

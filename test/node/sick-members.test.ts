@@ -48,7 +48,7 @@ const grant = async (id: string) =>
   (await world.value(propose(id, { type: 'grant', ttlMs: 60_000 }))).result.lease;
 
 async function keepWriting(forMs: number) {
-  for (const untilMs = world.clock.now() + forMs; world.clock.now() < untilMs; ) {
+  for (const untilMs = world.clock.now() + forMs; world.clock.now() < untilMs;) {
     await world.settled(write('b'));
     await world.clock.advance(20);
   }

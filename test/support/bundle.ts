@@ -25,7 +25,7 @@ export async function bundle(sources: readonly string[], from = REPOSITORY): Pro
     format: 'esm',
     packages: 'external',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     tsconfig: join(REPOSITORY, 'tsconfig.dev.json'),
   });
   return outdir;

@@ -1,5 +1,5 @@
 // Runs before each test file.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeEach } from 'vitest';
 import { trackAsyncContexts } from '../../tools/sim/swarm/world/leftovers.ts';
 import { TEST_SEED } from './seed.ts';

@@ -18,7 +18,7 @@ export async function buildMember(folder: string, source = 'member-worker.ts'): 
     format: 'esm',
     packages: 'external',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
   });
   symlinkSync(fromHere('../../node_modules'), join(folder, 'node_modules'));
   return outfile;

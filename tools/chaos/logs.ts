@@ -27,7 +27,7 @@ async function compareEntries(
   from: number,
   until: number,
 ): Promise<string | undefined> {
-  for (let next = from; next < until; ) {
+  for (let next = from; next < until;) {
     const [one = [], ...others] = await Promise.all(
       logs.map((log) => log.read(next, until, AT_A_TIME_BYTES)),
     );

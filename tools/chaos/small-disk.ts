@@ -34,7 +34,7 @@ export class SmallDisk {
   fill(): void {
     const file = openSync(join(this.folder, 'filler'), 'w');
     try {
-      for (let bytes = 1 << 20; bytes >= 1; ) bytes = this.#write(file, bytes) ? bytes : bytes >> 1;
+      for (let bytes = 1 << 20; bytes >= 1;) bytes = this.#write(file, bytes) ? bytes : bytes >> 1;
     } finally {
       closeSync(file);
     }

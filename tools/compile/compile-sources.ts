@@ -54,9 +54,8 @@ function compile(source: string, output: string, compiler: string): void {
   const text = fs.readFileSync(source, 'utf8');
   const stamp = `// ${hash('sha1', compiler + source + text)}`;
   if (fs.existsSync(output) && fs.readFileSync(output, 'utf8').includes(stamp)) return;
-  // For `using`, the result imports a helper from @oxc-project/runtime.
   const { code, errors, map } = transformSync(source, text, {
-    target: 'node20',
+    target: 'node26',
     sourcemap: true,
     tsconfig: false,
     typescript: { onlyRemoveTypeImports: true, rewriteImportExtensions: true },

@@ -179,7 +179,7 @@ export class Successors {
     result: EventResult,
   ): number {
     let { history } = world;
-    for (let before = -1; before !== history; ) {
+    for (let before = -1; before !== history;) {
       before = history;
       for (const number of members) history = this.#catalog.record(history, number);
     }

@@ -54,7 +54,7 @@ export async function fuzzSites(seed: number, count: number, tally: Tally): Prom
   };
   world.lines.onResponse = ({ bytes }) => change(bytes);
   const samples = () => [...world.lines.asked.slice(-30).map(({ bytes }) => bytes), pushOf(us)];
-  for (const end = tally.tried + count; tally.tried < end && faults.length === 0; ) {
+  for (const end = tally.tried + count; tally.tried < end && faults.length === 0;) {
     for (const site of [eu, us]) await write(prng, site);
     // A refusal would make the streams rest for a minute.
     us.engine.resume();

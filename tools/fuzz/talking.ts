@@ -36,7 +36,7 @@ const MESSAGES: readonly Uint8Array[] = [
 
 /** Has conversations with `count` messages or a few more. Throws what must not happen. */
 export function fuzzConnections(prng: Prng, count: number, tally: Tally): void {
-  for (let left = count; left > 0; ) left -= converse(prng, tally);
+  for (let left = count; left > 0;) left -= converse(prng, tally);
 }
 
 /** Returns the number of messages. */

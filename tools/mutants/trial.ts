@@ -73,7 +73,7 @@ async function tryLayer(
   layer: Layer,
   options: TrialOptions,
 ): Promise<Verdict> {
-  for (const without: string[] = []; ; ) {
+  for (const without: string[] = []; ;) {
     const run = () => runLayer(layer, copy.root, mutant, { ...options, without });
     const verdict = await withBug(copy, mutant, run);
     if (!verdict.caught || (await isDueToBug(verdict, copy, mutant, options))) return verdict;

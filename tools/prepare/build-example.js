@@ -6,7 +6,6 @@ export async function buildExample(dist) {
     input: 'examples/01-memory-cluster/main.ts',
     platform: 'node',
     external: ['coxswain'],
-    transform: { target: 'node20' },
   });
   await bundle.write({ file: `${dist}/example/main.js`, paths: { coxswain: '../index.js' } });
   await bundle.close();

@@ -38,7 +38,7 @@ function findCycle(start: string, graph: Graph): readonly string[] | undefined {
 
 function walkBack(end: string, start: string, before: ReadonlyMap<string, string>): string[] {
   const way = [end];
-  for (let path = end; path !== start; ) {
+  for (let path = end; path !== start;) {
     path = before.get(path) ?? start;
     way.unshift(path);
   }

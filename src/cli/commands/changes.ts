@@ -74,7 +74,7 @@ async function* readChanges(
   const query = new URLSearchParams({ limit: `${PAGE_CHANGES}`, ...(prefix && { prefix }) });
   if (since !== undefined) query.set('since', `${Math.max(0, timeIn(since))}`);
   let isShared = false;
-  for (let isEmpty = true; ; ) {
+  for (let isEmpty = true; ;) {
     const path = `changes/${encodeURIComponent(namespace)}?${query}`;
     const page = await requestJson<ChangeSummaries>(call, path);
     isEmpty &&= page.changes.length === 0;

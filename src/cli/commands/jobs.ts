@@ -13,7 +13,7 @@ export const jobs: CliCommand = {
   flags: CONNECTION_FLAGS,
   async run(call) {
     const all: JobStatus[] = [];
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const after = encodeURIComponent(all.at(-1)?.name ?? '');
       const page = await requestJson<JobPage>(call, `jobs?after=${after}`);
       all.push(...page.jobs);

@@ -37,7 +37,7 @@ export const locks: CliCommand = {
   flags: CONNECTION_FLAGS,
   async run(call) {
     const all: NamedLock[] = [];
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const after = encodeURIComponent(all.at(-1)?.name ?? '');
       const page = await requestJson<LockPage>(call, after ? `locks?after=${after}` : 'locks');
       all.push(...page.locks);

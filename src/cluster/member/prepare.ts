@@ -34,7 +34,7 @@ const SETTINGS_WAIT_MS = 5000;
 export async function prepare(parts: PrepareParts): Promise<boolean> {
   const { clock, engine, failed, logger, node, signal } = parts;
   const isOver = () => signal.aborted || !node.status().running;
-  for (let warned = ''; !isOver(); ) {
+  for (let warned = ''; !isOver();) {
     try {
       await node.read({ type: 'machine-versions' }, { signal, timeoutMs: ATTEMPT_MS });
       await awaitLeastVersion(parts);

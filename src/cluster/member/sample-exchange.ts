@@ -7,8 +7,7 @@ import { isPlainObject } from '../../lib/check-arguments.ts';
 import type { AnnouncingTransport } from '../membership/announcing-transport.ts';
 
 type SampleMessage =
-  | { readonly type: 'get-sample' }
-  | { readonly type: 'sample'; readonly sample: MemberSample };
+  { readonly type: 'get-sample' } | { readonly type: 'sample'; readonly sample: MemberSample };
 
 type SampleTransport = Pick<AnnouncingTransport, 'onSideMessage' | 'sendSideMessage'>;
 

@@ -97,7 +97,7 @@ export class SharedHandler {
     const options = { ...describeRequest(request), socketPath: this.#parts.holderPath };
     const untilMs = systemClock.now() + TAKEOVER_MS;
     let attempt: Attempt = 'unsent';
-    for (let isLast = false; !isLast && (attempt === 'unsent' || isSafe); ) {
+    for (let isLast = false; !isLast && (attempt === 'unsent' || isSafe);) {
       await this.#awaitTakeover(untilMs);
       if (response.destroyed || response.headersSent) return;
       if (succession.isStuck || succession.phase === undefined) break;

@@ -2,8 +2,7 @@
 
 /** The last step on the way to a part. Undefined for the whole value. */
 export type PartPath =
-  | { readonly name: string; readonly parent: PartPath; readonly isItem: boolean }
-  | undefined;
+  { readonly name: string; readonly parent: PartPath; readonly isItem: boolean } | undefined;
 
 /** In characters, for all pointers together. */
 const MAX_LENGTH = 16 * 1024;

@@ -34,7 +34,7 @@ export class KeyRows {
     if (this.#refused !== undefined) return;
     this.#refused = new Map();
     for (const map of this.#tables) {
-      for (let after: string | undefined = ''; after !== undefined; ) {
+      for (let after: string | undefined = ''; after !== undefined;) {
         after = this.#checkSome(map, after);
         await nextTurn(systemClock);
         if (signal.aborted) this.#refused = undefined;

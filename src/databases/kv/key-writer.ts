@@ -55,7 +55,7 @@ export class KeyWriter {
    */
   async write(writes: readonly RowWrite[], next: StreamCursor, signal: AbortSignal): Promise<void> {
     let rest = writes;
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       const part = rest.slice(0, this.#countFitting(rest));
       isDone = part.length === rest.length;
       try {

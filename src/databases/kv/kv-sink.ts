@@ -188,7 +188,7 @@ export class KvSink implements ChangeSink {
     signal: AbortSignal,
   ): Promise<void> {
     let after: { readonly after?: string } = {};
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const query = { type: 'list', namespace, prefix: '', limit: PAGE, ...after } as const;
       const page = await this.#options.proposer.read(query, { signal });
       const gone = page.versions.filter(({ key }) => !kept.has(`${namespace}/${key}`));

@@ -148,7 +148,7 @@ export async function discardRecords(connection: SqlConnection, reader: string):
   ]);
   // One statement for all records would wait for each transaction that is writing one.
   const committed = `select id from coxswain_change where reader = ? limit ${MAX_BATCH_RECORDS}`;
-  for (let isMore = true; isMore; ) {
+  for (let isMore = true; isMore;) {
     const { rows } = await connection.query(committed, [reader]);
     await avoidGapLocks(connection);
     await connection.query(deletionOfRecords(rows.flat()));

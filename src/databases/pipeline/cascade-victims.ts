@@ -103,7 +103,7 @@ async function readReached(
 ): Promise<readonly RowKey[] | undefined> {
   const seen = new Set(deleted.map(idOf));
   const reached: RowKey[] = [];
-  for (let level = deleted; level.length > 0; ) {
+  for (let level = deleted; level.length > 0;) {
     const keys = byTable(level);
     const before = reached.length;
     for (const cascade of cascades) {

@@ -394,7 +394,7 @@ export class StreamSession {
   async retry(signal: AbortSignal): Promise<void> {
     const { clock, sink, stream } = this.#parts;
     const startedMs = clock.now();
-    for (let before = Number.POSITIVE_INFINITY; this.#rejected < before; ) {
+    for (let before = Number.POSITIVE_INFINITY; this.#rejected < before;) {
       const rejected = await sink.readRejected(stream, signal);
       if (rejected.length === 0) break;
       before = Math.min(this.#rejected, rejected.length);

@@ -4,14 +4,7 @@ import { pointToRejected } from './incomplete-target.ts';
 
 /** The state of a stream. `TableSyncStatus.state` explains each one. */
 export type TableSyncState =
-  | 'idle'
-  | 'starting'
-  | 'copying'
-  | 'running'
-  | 'incomplete'
-  | 'paused'
-  | 'retrying'
-  | 'stopped';
+  'idle' | 'starting' | 'copying' | 'running' | 'incomplete' | 'paused' | 'retrying' | 'stopped';
 
 /** A failed attempt, as `status().recentErrors` lists it. */
 export interface TableSyncError {

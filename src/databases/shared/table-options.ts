@@ -13,8 +13,7 @@ import { CONVERTERS, type Converters } from './converters.ts';
 
 /** A condition in the SQL of the source, or the value that each of some columns must have. */
 export type RowFilter =
-  | string
-  | Readonly<Record<string, string | number | bigint | boolean | null>>;
+  string | Readonly<Record<string, string | number | bigint | boolean | null>>;
 
 /** A table to replicate, with its name in the target and its columns and rows. */
 export interface TableOptions {

@@ -296,7 +296,7 @@ export class SqliteSource implements ChangeSource {
     const changes: Change[] = [];
     const size = new PageSize();
     let note = cursor.note;
-    for (let done = 0; done < records.length; ) {
+    for (let done = 0; done < records.length;) {
       const part = records.slice(done, done + size.rows);
       const until = Number(part.at(-1)?.[0]);
       const before = changes.length;

@@ -64,7 +64,7 @@ export class TableScan {
     read: (position: ScanPosition) => Promise<ScannedPage>,
     first: ScanPosition,
   ): AsyncGenerator<ScannedRows, void, undefined> {
-    for (let position: ScanPosition | undefined = first; position !== undefined; ) {
+    for (let position: ScanPosition | undefined = first; position !== undefined;) {
       const page = await read(position);
       yield page;
       position = page.next;
@@ -86,7 +86,7 @@ export class TableScan {
     const { clock, keepsExtraRows, run, source } = this.#access;
     const until = await run(async (_, signal) => source.readLastKey?.(this.#shape.name, signal));
     let position: ScanPosition = { until };
-    for (let size = MIN_RANGE_ROWS; ; ) {
+    for (let size = MIN_RANGE_ROWS; ;) {
       const startedMs = clock.now();
       let page = await this.#compareChecksums(ranges, position, size);
       if (page === 'unequal' && size > MIN_RANGE_ROWS) {

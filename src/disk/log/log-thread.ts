@@ -234,7 +234,7 @@ function runThread(fs: typeof NodeFs, threads: typeof NodeThreads): void {
           at = message.at;
           bytes = source.length;
         }
-        for (let done = 0; done < bytes; ) {
+        for (let done = 0; done < bytes;) {
           done += fs.writeSync(file, source, done, bytes - done, at + done);
         }
         if (syncs) fs.fdatasyncSync(file);

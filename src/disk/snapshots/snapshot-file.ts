@@ -105,7 +105,7 @@ export async function* readPieces(
   from: number,
   until: number,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  for (let at = from; at < until; ) {
+  for (let at = from; at < until;) {
     const piece = await file.read(at, Math.min(until - at, PIECE_BYTES)).catch((cause) => {
       throw readError(`read ${path}`, cause);
     });

@@ -32,7 +32,7 @@ export class MessageReader {
    * not change `bytes` afterwards.
    */
   push(bytes: Uint8Array, take: TakeMessage): void {
-    for (let rest = bytes; rest.length > 0; ) {
+    for (let rest = bytes; rest.length > 0;) {
       const total = this.#heldBytes === 0 ? this.#totalOf(rest) : Number.POSITIVE_INFINITY;
       if (total > rest.length) {
         rest = this.#hold(rest, take);

@@ -73,7 +73,7 @@ export class PackedEntries {
   slice(from: number, until: number): PlacedEntry[] {
     const entries: PlacedEntry[] = [];
     const end = Math.min(until, this.next);
-    for (let index = Math.max(from, this.first); index < end; ) {
+    for (let index = Math.max(from, this.first); index < end;) {
       const pack = this.#packs.at(this.#placeOf(index));
       if (pack === undefined) break;
       const stop = Math.min(end - pack.first, pack.count);

@@ -48,7 +48,7 @@ export function readSection(
 ): LogEntry[] {
   const entries: LogEntry[] = [];
   const reader = new ByteReader(section);
-  for (let index = first; index < until && reader.remaining > 0; ) {
+  for (let index = first; index < until && reader.remaining > 0;) {
     const { count, kind, term, timeMs } = readRun(reader, index);
     for (const end = index + count; index < end; index++) {
       const size = reader.u32();

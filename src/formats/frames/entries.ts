@@ -76,7 +76,7 @@ export function sectionOf(given: readonly LogEntry[]): Section {
 }
 
 function writeEntries(writer: ByteWriter, entries: readonly PlacedEntry[]): void {
-  for (let from = 0; from < entries.length; ) {
+  for (let from = 0; from < entries.length;) {
     const until = writeRun(writer, entries, from);
     while (from < until) from = writeBodies(writer, entries, from, until);
   }

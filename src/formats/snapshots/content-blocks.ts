@@ -29,7 +29,7 @@ export class BlockPacker {
 
   /** Yields each block that `chunk` completes. */
   *pack(chunk: Uint8Array): Generator<Uint8Array, void, undefined> {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const part = chunk.subarray(at, at + BLOCK_BYTES - this.#used);
       this.#block.set(part, HEADER_BYTES + this.#used);
       this.#used += part.length;
@@ -90,7 +90,7 @@ export class ContentReader {
   push(bytes: Uint8Array): Uint8Array[] {
     if (this.#fault !== undefined) throw this.#fault;
     const payloads: Uint8Array[] = [];
-    for (let rest = bytes; rest.length > 0; ) {
+    for (let rest = bytes; rest.length > 0;) {
       if (this.#isEnded) throw this.fail('more follows its end');
       rest = this.#heldBytes === 0 ? this.#readWhole(rest, payloads) : this.#hold(rest, payloads);
     }

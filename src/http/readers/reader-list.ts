@@ -51,7 +51,7 @@ export function mergeReaders(
 function lowestThat(holds: (revision: number) => boolean, revisions: readonly number[]): number {
   const sorted = [...new Set(revisions)].sort((one, other) => one - other);
   let low = 0;
-  for (let high = sorted.length; low < high; ) {
+  for (let high = sorted.length; low < high;) {
     const middle = (low + high) >>> 1;
     if (holds(sorted[middle] as number)) high = middle;
     else low = middle + 1;

@@ -111,7 +111,7 @@ export class KeyFollower<V> {
   async #run(): Promise<void> {
     const { clock, copy } = this.#options;
     // A list that succeeds does not prove that a feed which has failed works again.
-    for (let hasFeedFailed = false; !this.ended.aborted; ) {
+    for (let hasFeedFailed = false; !this.ended.aborted;) {
       const startMs = clock.now();
       let isListed = false;
       try {
@@ -195,7 +195,7 @@ export class KeyFollower<V> {
   /** Rejects if the keys have to be listed again. An outage alone is no reason for that. */
   async #beat(everyMs: number, signal: AbortSignal): Promise<void> {
     const { clock, copy } = this.#options;
-    for (await pause(clock, everyMs, signal); !signal.aborted; ) {
+    for (await pause(clock, everyMs, signal); !signal.aborted;) {
       const askedMs = clock.now();
       const position = this.#revision;
       let revision: number;

@@ -78,7 +78,7 @@ export async function readHistory(
   read: ReadOptions,
 ): Promise<readonly Version[]> {
   const found: Version[] = [];
-  for (let next = query; ; ) {
+  for (let next = query; ;) {
     const { more, versions } = await proposer.read(next, read);
     found.push(...versions);
     const last = versions.at(-1)?.version;

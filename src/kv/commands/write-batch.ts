@@ -58,7 +58,7 @@ export function unpackBatch(batch: WriteBatch): readonly WriteCommand[] | KvRefu
   if (!isNamed || !(bytes instanceof Uint8Array)) return INVALID;
   const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const commands: WriteCommand[] = [];
-  for (let at = 0; at < view.length || commands.length === 0; ) {
+  for (let at = 0; at < view.length || commands.length === 0;) {
     const kind = view[at + 4] ?? Number.NaN;
     if (!(kind <= IF_REVISION) || commands.length === MAX_BATCH_WRITES) return INVALID;
     const contentBytes = view.readUInt16BE(at + 2);

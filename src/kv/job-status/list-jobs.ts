@@ -25,7 +25,7 @@ const PAGE_JOBS = 100;
 
 export function pageOfJobs(machine: KvMachine, { after, namespaces, nowMs }: JobRange): JobPage {
   const jobs: JobStatus[] = [];
-  for (let last = after, more = true; more; ) {
+  for (let last = after, more = true; more;) {
     const page = machine.query(listAfter(last));
     more = page.more === true;
     for (const schedule of page.versions) {
@@ -41,7 +41,7 @@ export function pageOfJobs(machine: KvMachine, { after, namespaces, nowMs }: Job
 
 export function allJobs(machine: KvMachine, nowMs: number): readonly JobStatus[] {
   const jobs: JobStatus[] = [];
-  for (let more = true; more; ) {
+  for (let more = true; more;) {
     const after = jobs.at(-1)?.name ?? '';
     const page = pageOfJobs(machine, { after, namespaces: undefined, nowMs });
     jobs.push(...page.jobs);
@@ -59,7 +59,7 @@ export async function listJobs(
   const readStatus = async (schedule: Version) =>
     statusFrom(schedule, await Promise.all(queriesOf(schedule).map(read)), nowMs);
   const jobs: JobStatus[] = [];
-  for (let more = true; more; ) {
+  for (let more = true; more;) {
     const page = await read(listAfter(jobs.at(-1)?.name ?? ''));
     more = page.more === true;
     jobs.push(...(await Promise.all(page.versions.map(readStatus))));

@@ -25,7 +25,7 @@ export function changeAfter(
   }
   const kept = revision < log.floor && keptChangeAfter(state, namespace, revision, watched.name);
   if (kept) return kept;
-  for (let next = log.after(Math.max(revision, log.floor)); next !== undefined; ) {
+  for (let next = log.after(Math.max(revision, log.floor)); next !== undefined;) {
     const found = only(next, (each) => nameOf(each).startsWith(watched.name));
     if (found !== undefined) return found;
     next = log.after(log.skipOthers(next.revision, watched.name));

@@ -99,7 +99,7 @@ function* transactionsOf(
   { prefix, revision: wanted }: ChangeRange,
 ): Generator<FoundTransaction> {
   const matches = log.matcherOf(prefix);
-  for (let at = wanted <= log.floor ? log.floor : log.endOf(wanted); at > log.floor; ) {
+  for (let at = wanted <= log.floor ? log.floor : log.endOf(wanted); at > log.floor;) {
     const revision = at;
     const versions: Version[] = [];
     for (; at > log.floor && log.endOf(at) === revision; at--) {

@@ -10,7 +10,7 @@ const ERASED = 'a purge has removed the text of this error';
 const RUNS = { type: 'list', namespace, prefix: jobKeys('').runs, limit: 100 } as const;
 
 export async function eraseJobErrors(proposer: KvProposer, signal: AbortSignal): Promise<void> {
-  for (let after = RUNS.prefix, more = true; more; ) {
+  for (let after = RUNS.prefix, more = true; more;) {
     const page = await proposer.read({ ...RUNS, after }, { signal });
     for (const version of page.versions) await eraseError(proposer, version, signal);
     after = page.versions.at(-1)?.key ?? after;

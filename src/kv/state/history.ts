@@ -82,7 +82,7 @@ export class Histories {
 
   /** Jumps from one namespace to the next in the index: `0` is the character after `/`. */
   *namespacesAfter(after: string | undefined): Generator<string, void, undefined> {
-    for (let last = after; ; ) {
+    for (let last = after; ;) {
       const [first] = this.entriesFrom(last === undefined ? '' : `${last}0`);
       if (first === undefined) return;
       last = first[0].slice(0, first[0].indexOf('/'));

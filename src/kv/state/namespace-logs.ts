@@ -199,7 +199,7 @@ export class NamespaceLogs {
   *transactionsUpTo(namespace: string, revision: number): Generator<readonly KeptWrite[]> {
     const kept = this.#logs.get(namespace)?.kept;
     if (kept === undefined) return;
-    for (let until = countUpTo(kept, this.endOf(namespace, revision)); until > 0; ) {
+    for (let until = countUpTo(kept, this.endOf(namespace, revision)); until > 0;) {
       let from = until - 1;
       while (from > 0 && kept.at(from - 1)?.end === kept.at(from)?.end) from--;
       yield kept.slice(from, until);

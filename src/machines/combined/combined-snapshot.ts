@@ -75,7 +75,7 @@ export class PartsReader {
 
   async #take(count: number): Promise<Uint8Array> {
     const parts: Uint8Array[] = [];
-    for (let left = count; left > 0; ) {
+    for (let left = count; left > 0;) {
       await this.#fill();
       const part = this.#rest.subarray(0, left);
       this.#rest = this.#rest.subarray(part.length);

@@ -193,8 +193,7 @@ export interface QueryContext {
  * @category Defined machines
  */
 export type PreviousMachine<Old = unknown> =
-  | { readonly version: number; readonly create: () => { readonly state: Old } }
-  | number;
+  { readonly version: number; readonly create: () => { readonly state: Old } } | number;
 
 /**
  * What `defineMachine` takes.

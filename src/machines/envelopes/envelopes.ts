@@ -108,13 +108,7 @@ export const OUTLOOK: string = LIBRARY;
  * - `outlook`: the query for the next message. Its input is the name of the message.
  */
 export type MachineCallKind =
-  | 'command'
-  | 'query'
-  | 'migrate'
-  | 'patch'
-  | 'outbox'
-  | 'describe'
-  | 'outlook';
+  'command' | 'query' | 'migrate' | 'patch' | 'outbox' | 'describe' | 'outlook';
 
 export interface ThrownError {
   readonly name: string;

@@ -166,7 +166,7 @@ function* plainRowsFrom(table: ReadonlyMap<unknown, unknown>, from: number): Pla
 
 function* entriesFrom(map: object, from: number): PlacedRows {
   const store = LargeMap.storeOf(map) as EntryStore;
-  for (let place = store.from(from); place !== undefined; ) {
+  for (let place = store.from(from); place !== undefined;) {
     const { page, slot } = place;
     const sequence = page.sequenceAt(slot);
     yield [sequence, decodeKey(page.bytes, page.startOf(slot)), valueAt(place)];

@@ -65,8 +65,7 @@ export interface StepToRun {
 
 /** `reply` is that of a command. */
 export type StepOutcome =
-  | { readonly isFailed: false; readonly reply: MachineReply | undefined }
-  | FailedStep;
+  { readonly isFailed: false; readonly reply: MachineReply | undefined } | FailedStep;
 
 type FailedStep = {
   readonly isFailed: true;

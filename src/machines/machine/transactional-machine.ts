@@ -264,7 +264,7 @@ export class TransactionalMachine extends MachineBase {
 
   /** Runs a call as a leader would, and changes nothing. */
   record(call: MachineCall, entry: ApplyContext): LoggedChanges {
-    for (let maxSteps = Number.POSITIVE_INFINITY, needsSlices = false; ; ) {
+    for (let maxSteps = Number.POSITIVE_INFINITY, needsSlices = false; ;) {
       const turn = this.beginTurn(indexScope() ?? this.#ownScope);
       const given = { call, entry, by: '', maxBytes: MAX_BYTES, maxSteps };
       try {

@@ -27,7 +27,7 @@ export function applyRows(state: unknown, changes: Uint8Array | readonly RowChan
 /** The two most common changes go from the bytes into their table, and create no `RowChange`. */
 function applyEncoded(state: unknown, encoded: Uint8Array): void {
   let table = state;
-  for (READER.begin(encoded); READER.hasMore; ) {
+  for (READER.begin(encoded); READER.hasMore;) {
     const kind = READER.kind();
     if (kind === TABLE) {
       READER.table();

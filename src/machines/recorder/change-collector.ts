@@ -137,7 +137,7 @@ export class ChangeCollector {
   }
 
   #addStore(field: string, store: EntryStore): void {
-    for (let place = store.from(0); place !== undefined; ) {
+    for (let place = store.from(0); place !== undefined;) {
       const { page, slot } = place;
       this.add({ kind: 'putEntry', field, entry: copyEntry(page.bytes, page.startOf(slot)) });
       place = store.from(page.sequenceAt(slot) + 1);

@@ -146,7 +146,7 @@ export class ChangeWriter {
 export function decodeChanges(encoded: Uint8Array): RowChange[] {
   const reader = new ChangeReader();
   const changes: RowChange[] = [];
-  for (reader.begin(encoded); reader.hasMore; ) {
+  for (reader.begin(encoded); reader.hasMore;) {
     const kind = reader.kind();
     if (kind === TABLE) reader.table();
     else changes.push(reader.change(kind));

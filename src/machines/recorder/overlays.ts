@@ -141,7 +141,7 @@ export class KeyedOverlay implements Keyed {
   }
 
   *keys(): Generator<unknown, undefined, undefined> {
-    for (const cursor = new KeyCursor(); this.advance(cursor); ) yield cursor.key;
+    for (const cursor = new KeyCursor(); this.advance(cursor);) yield cursor.key;
   }
 
   /** Returns false behind the last key. Like the iterator of a Map, it sees all changes. */

@@ -23,7 +23,7 @@ export function bareScope(log: (kind: string, message: string) => void): IndexSc
     accepts: () => true,
     admit: () => undefined,
     defer(build) {
-      for (let isBuilt = false; !isBuilt; ) isBuilt = build();
+      for (let isBuilt = false; !isBuilt;) isBuilt = build();
     },
     supports(rule) {
       const message = WARNINGS[rule];

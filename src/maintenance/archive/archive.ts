@@ -163,7 +163,7 @@ export class Archive {
 
   /** The entries after the backup and before `until`, some at a time. */
   async *after({ snapshot }: ArchivedBackup, until: number): AsyncGenerator<readonly LogEntry[]> {
-    for (let from = snapshot.index + 1; from < until; ) {
+    for (let from = snapshot.index + 1; from < until;) {
       const batch = await this.entries.read(from, until);
       from += batch.length;
       yield batch;

@@ -18,7 +18,7 @@ export class Spool {
     this.#file ??= create();
     try {
       const file = await this.#file;
-      for (let at = 0; at < chunk.length; ) {
+      for (let at = 0; at < chunk.length;) {
         at += (await file.write(chunk, at, chunk.length - at, position + at)).bytesWritten;
       }
     } catch (cause) {

@@ -122,7 +122,7 @@ export class StoreSource implements ArchiveSource {
       if (found === undefined) return undefined;
       const silenceMs = attempt === 0 ? FIRST_SILENCE_MS : SILENCE_MS;
       const chunks = found.content[Symbol.asyncIterator]();
-      for (let left = maxBytes ?? Number.POSITIVE_INFINITY; left >= 0; ) {
+      for (let left = maxBytes ?? Number.POSITIVE_INFINITY; left >= 0;) {
         const { done, value } = await this.#ask(name, silenceMs, () => chunks.next());
         if (done === true) return { bytes: found.bytes, kept };
         kept.push(await keep(value));

@@ -223,7 +223,7 @@ function blankOf(source: object): object | undefined {
 
 /** True when no class in the prototype chain keeps data outside of properties. */
 function hidesNothing(prototype: object, isBuiltIn: boolean): boolean {
-  for (let at = prototype; ; ) {
+  for (let at = prototype; ;) {
     const next: unknown = Object.getPrototypeOf(at);
     if (!isObject(next)) return true;
     const maker: unknown = Object.getOwnPropertyDescriptor(at, 'constructor')?.value;

@@ -23,7 +23,7 @@ export class SnapshotReader {
       this.#source = this.#store.read(id, from)[Symbol.asyncIterator]();
     }
     const parts: Uint8Array[] = [];
-    for (let missing = until - from; missing > 0; ) {
+    for (let missing = until - from; missing > 0;) {
       if (this.#rest.length === 0) {
         const next = await this.#source?.next();
         if (next === undefined || next.done === true) break;

@@ -114,7 +114,7 @@ export class ReadBacklog<T extends BacklogRead> {
     this.#slowName = undefined;
     for (const [name, lane] of this.#lanes) {
       if (this.#leftMs <= 0) return;
-      for (let laneMs = 0; laneMs < SLOW_MS && lane.length > 0; ) {
+      for (let laneMs = 0; laneMs < SLOW_MS && lane.length > 0;) {
         const { read, work } = lane.shift() as WaitingRead<T>;
         this.size--;
         read.isInBacklog = false;

@@ -70,7 +70,7 @@ export class SessionOrder {
     const { sessions, state } = this.#parts;
     if (state.term !== this.#term) this.#last.clear();
     this.#term = state.term;
-    for (let ticket = this.#offered.pop(); ticket?.place === 'queued'; ) {
+    for (let ticket = this.#offered.pop(); ticket?.place === 'queued';) {
       const { sequence, session } = nameOfTicket(ticket);
       if (this.#last.has(session)) this.#last.set(session, sequence - 1);
       ticket = this.#offered.pop();

@@ -82,7 +82,7 @@ export class SessionEvictor {
     const idleSinceMs = logTimeAt(state, options.clock.now()) - MIN_IDLE_MS;
     const waiting = new Set(proposals.queued().map(sessionOf));
     const idle = new Set<number>();
-    for (let isSorted = false; idle.size < count; ) {
+    for (let isSorted = false; idle.size < count;) {
       if (this.#candidates.length === 0 && !isSorted) {
         this.#candidates = Array.from(open, ([id, { lastTimeMs }]) => ({ id, lastTimeMs }));
         this.#candidates.sort((a, b) => b.lastTimeMs - a.lastTimeMs || b.id - a.id);

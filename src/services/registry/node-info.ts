@@ -37,12 +37,7 @@ export interface NodeInfo {
  * - `shuttingDown`: the node reports that it is draining, whatever probes say.
  */
 export type HealthStatus =
-  | 'unknown'
-  | 'healthy'
-  | 'degraded'
-  | 'suspect'
-  | 'failed'
-  | 'shuttingDown';
+  'unknown' | 'healthy' | 'degraded' | 'suspect' | 'failed' | 'shuttingDown';
 
 /** A change in the health status of a node. */
 export interface StatusChange {

@@ -209,7 +209,7 @@ export class Registration extends HostEmitter<RegistrationEvents> implements Asy
   /** The reconciliation loop: writes the desired registration whenever the stored one differs. */
   async #reconcile(): Promise<void> {
     const { signal } = this.#over;
-    for (let failures = 0; !signal.aborted; ) {
+    for (let failures = 0; !signal.aborted;) {
       try {
         while (this.#isOutdated && !signal.aborted) await this.#write();
         failures = 0;

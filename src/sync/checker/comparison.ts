@@ -71,7 +71,7 @@ export class PeerComparison {
     const { sketches } = this.#parts;
     let sendsPlan = false;
     let readings = 0;
-    for (let attempt = 0; attempt < MAX_ATTEMPTS; ) {
+    for (let attempt = 0; attempt < MAX_ATTEMPTS;) {
       const shared = this.#shared();
       const snapshot = await sketches.snapshot(shared, Number.POSITIVE_INFINITY, this.#signal);
       if (snapshot === undefined) continue;
@@ -130,7 +130,7 @@ export class PeerComparison {
   async *ranges(): AsyncGenerator<readonly ComparedKey[], void, undefined> {
     const { peer, site } = this.#parts;
     for (const namespace of this.#shared()) {
-      for (let afterKey: string | undefined = ''; afterKey !== undefined; ) {
+      for (let afterKey: string | undefined = ''; afterKey !== undefined;) {
         const scan: Scan = { namespace, afterKey };
         const digests = digestsAfter(site.log, scan);
         const response = await this.#request({ type: 'range', ...scan, digests });

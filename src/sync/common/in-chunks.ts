@@ -46,7 +46,7 @@ export async function sendInSlices(
   send: (slice: Uint8Array, offset: number) => Promise<boolean>,
 ): Promise<void> {
   let size = MAX_SLICE_BYTES;
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const slice = bytes.subarray(offset, offset + size);
     try {
       if (!(await send(slice, offset))) return;

@@ -16,7 +16,7 @@ export async function* pagedHistory(
   { before, key }: { readonly key: string; readonly before?: number },
   pause: WorkPause,
 ): AsyncGenerator<KvVersion<Uint8Array>, void, undefined> {
-  for (let [limit, end] = [FIRST_PAGE, before]; ; ) {
+  for (let [limit, end] = [FIRST_PAGE, before]; ;) {
     const page = await keys.history(key, end === undefined ? { limit } : { limit, before: end });
     const bytes = page.reduce((sum, { content }) => sum + (content?.length ?? 0), 1);
     await pause(bytes / COPY_SPEED + page.length * OVERHEAD_BYTES);

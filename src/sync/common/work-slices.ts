@@ -35,7 +35,7 @@ export class WorkSlices {
 
   #beginTurn(): void {
     this.#usedBytes = undefined;
-    for (let next = this.#waiting.at(-1); next && this.#tryUse(next.bytes); ) {
+    for (let next = this.#waiting.at(-1); next && this.#tryUse(next.bytes);) {
       this.#waiting.pop()?.resume();
       next = this.#waiting.at(-1);
     }

@@ -122,7 +122,7 @@ async function nextChanges(
   // An observer names its namespace, so it gets an error when the site stops replicating it.
   if (body['namespace'] !== undefined) namespaceIn(site.metadata, body);
   await checkHistoryHash(site, body);
-  for (let next = body; ; ) {
+  for (let next = body; ;) {
     const changes = changesAfter(site, next, isWanted);
     next = { ...body, after: changes.revision };
     const hasChanges = changes.versions.length > 0 || changes.isMore;

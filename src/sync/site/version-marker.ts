@@ -86,7 +86,7 @@ export class VersionMarker {
 
   #chainOf(version: Version): MarksChain {
     const chain = new MarksChain(version);
-    for (let older = version; !chain.isComplete; ) {
+    for (let older = version; !chain.isComplete;) {
       const previous = this.#log.latest(version.namespace, version.key, older.revision - 1);
       if (previous === undefined) break;
       const cached = this.#cache.marked(previous);

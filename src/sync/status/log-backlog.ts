@@ -50,7 +50,7 @@ export class LogBacklog {
       this.#restartAt(log.floor);
     }
     const isEcho = cameFrom(this.#metadata, this.#peer);
-    for (const end = Math.min(log.revision, this.#revision + limit); this.#revision < end; ) {
+    for (const end = Math.min(log.revision, this.#revision + limit); this.#revision < end;) {
       const next = log.after(this.#revision);
       if (next === undefined) break;
       const { versions } = next;

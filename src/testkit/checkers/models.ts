@@ -40,8 +40,7 @@ export interface LockInput {
 
 /** An operation on the model of a queue. */
 export type QueueInput =
-  | { readonly type: 'enqueue'; readonly value: Value }
-  | { readonly type: 'dequeue' };
+  { readonly type: 'enqueue'; readonly value: Value } | { readonly type: 'dequeue' };
 
 /**
  * The answer of a dequeue is the value, or null if the queue was empty. That of an enqueue is

@@ -12,12 +12,7 @@ import { ClusterWorld } from './cluster-world.ts';
 
 /** What can happen to the processes of `simulateCluster`, besides a rolling release. */
 export type ClusterFault =
-  | 'crash'
-  | 'partition'
-  | 'lost-disk'
-  | 'snapshot'
-  | 'election'
-  | 'rollback';
+  'crash' | 'partition' | 'lost-disk' | 'snapshot' | 'election' | 'rollback';
 
 /** What the workload of `simulateCluster` knows about the call that it is about to make. */
 export interface WorkloadContext {

@@ -272,7 +272,7 @@ class MemoryTestCluster<M extends OwnMachines> implements TestCluster<M> {
 
   async #until<T>(find: () => T | undefined): Promise<T> {
     const clock = this.#clock;
-    for (const dueMs = clock.now() + LEADER_MS; clock.now() < dueMs && !this.#isClosed; ) {
+    for (const dueMs = clock.now() + LEADER_MS; clock.now() < dueMs && !this.#isClosed;) {
       const found = find();
       if (found !== undefined) return found;
       await pause(clock, LOOK_MS, undefined);

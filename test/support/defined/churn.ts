@@ -66,7 +66,7 @@ export function churning({ defineMachine, LargeMap }, root) {
   const entry = () => ({ ...fixed, index: ++index, random: () => 0 });
   machine.apply(['fill', 1, undefined], entry());
   function capture(purpose) {
-    for (const steps = machine.capture(purpose); ; ) {
+    for (const steps = machine.capture(purpose); ;) {
       const { done, value } = steps.next();
       if (done) return value;
     }

@@ -134,7 +134,7 @@ export class FragileFiles implements Files {
       write: async (at, bytes) => {
         call('write');
         content.seen = written(content.seen, at, bytes);
-        for (let from = 0; from < bytes.length; ) {
+        for (let from = 0; from < bytes.length;) {
           const until = from + SECTOR_BYTES - ((at + from) % SECTOR_BYTES);
           content.unsynced.push({ at: at + from, bytes: bytes.slice(from, until) });
           from = until;

@@ -1,6 +1,6 @@
 // Random commands for a KvMachine with three keys.
 import type { KeyName, KvCommand, Received } from 'coxswain/kv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { TestMachine } from './machine.ts';
 
 export const KEYS: readonly string[] = ['a', 'b', 'c'];

@@ -321,7 +321,7 @@ export function heartbeatAck(
 
 /** Lets that many ms pass, during which only these members answer the leader's heartbeats. */
 export function keepAlive(leader: TestMember, ms: number, ...others: readonly MemberId[]): void {
-  for (const untilMs = leader.now + ms; leader.now < untilMs; ) {
+  for (const untilMs = leader.now + ms; leader.now < untilMs;) {
     leader.timeout();
     for (const from of others) leader.receive(from, heartbeatAck(leader, from));
   }

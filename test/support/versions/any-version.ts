@@ -1,6 +1,6 @@
 // Versions with anything that a version may have.
 import type { Dot, Version, VersionKind } from 'coxswain/versions';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const counts = fc.oneof(fc.nat({ max: 200 }), fc.maxSafeNat()).map((value) => Math.max(1, value));
 const texts = fc.oneof(

@@ -8,7 +8,7 @@ import {
   receiveHybridTime,
   type Stamp,
 } from 'coxswain/versions';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compareAges, dotText } from '../../../src/versions/internal.ts';
 
 export interface Known {

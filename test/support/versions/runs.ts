@@ -1,6 +1,6 @@
 // How many cases a property looks at: 500 in `npm test`, 3,000 in `npm run tool -- search`, and a
 // million in `npm run tool -- properties`.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { howMany } from '../how-many.ts';
 
 const RUNS = Number(process.env['RUNS'] ?? howMany(500, 3000));

@@ -125,7 +125,7 @@ describe.skipIf(!hasS3Server)('with S3', () => {
       Promise.all(
         Array.from({ length: 8 }, () => orders.set(`${count++}`, 1, { timeoutMs: 60_000 })),
       );
-    for (const files = await filesOfLeader(); (await filesOfLeader()) < files + 2; ) await burst();
+    for (const files = await filesOfLeader(); (await filesOfLeader()) < files + 2;) await burst();
     await Promise.all([burst(), leader.kill('SIGKILL')]);
     await burst();
     // The time of an entry may differ a little from the clock.

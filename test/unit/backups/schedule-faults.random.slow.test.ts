@@ -4,7 +4,7 @@ import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { scheduleBackups } from 'coxswain/maintenance';
 import { ManualClock } from 'coxswain/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, expect, test } from 'vitest';
 import { World } from '../../support/cluster/nodes.ts';
 import { howMany } from '../../support/how-many.ts';

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { openCluster } from '../../../src/cluster/index.ts';
 import { exportKeys, type ImportOptions, importKeys } from '../../../src/config/index.ts';

@@ -1,5 +1,5 @@
 // Java's .properties, several documents, variables in .env, and nested exports.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { openCluster } from '../../../src/cluster/index.ts';

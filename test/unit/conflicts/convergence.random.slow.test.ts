@@ -7,7 +7,7 @@ import {
   resolvers,
 } from 'coxswain/conflicts';
 import { absorbStamp, compareStamps, type Version } from 'coxswain/versions';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sideOfEqual } from '../../../src/conflicts/internal.ts';
 import { dotText } from '../../../src/versions/internal.ts';

@@ -1,5 +1,5 @@
 import { type Conflict, decide, resolvers, type ThreeWayJsonOptions } from 'coxswain/conflicts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Contents, conflictOf } from '../../support/conflicts/conflicts.ts';
 import { check } from '../../support/versions/runs.ts';

@@ -1,6 +1,6 @@
 // Rows as keys with JSON values. A mistake here writes two rows to one key, or changes a value.
 import { tableMap } from 'coxswain/databases';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { howMany } from '../../support/how-many.ts';
 

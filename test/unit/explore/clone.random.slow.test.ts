@@ -1,5 +1,5 @@
 // cloneState and hashState: a copy goes its own way, and equal hashes mean the same future.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type CatchUp,

@@ -94,7 +94,7 @@ class Writer {
     const record = this.next();
     this.last = before;
     const target = this.files.at(-1)?.bytes;
-    for (let at = 0; at < record.length; ) {
+    for (let at = 0; at < record.length;) {
       const until = Math.min(record.length, at + SECTOR - ((this.#end + at) % SECTOR));
       if (nextFloat(this.prng) < 0.5) target?.set(record.subarray(at, until), this.#end + at);
       at = until;

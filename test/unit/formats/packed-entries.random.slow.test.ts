@@ -1,5 +1,5 @@
 import { rawCodec } from 'coxswain';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { LogEntry } from '../../../src/contracts/index.ts';
 import { CopyRoom, encodeAnew } from '../../../src/formats/encode-anew.ts';

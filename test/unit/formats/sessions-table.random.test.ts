@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CoxswainError } from '../../../src/errors.ts';
 import { decodeSessions, encodeSessions } from '../../../src/formats/snapshots/sessions-table.ts';

@@ -1,6 +1,6 @@
 // Pieces of snapshots as frames: what is read of them is what was sent, or they are refused.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ReceivedChunk } from '../../../src/formats/frames/snapshot-chunk.ts';
 import { withPrevious } from '../../../src/formats/snapshots/snapshot-chain.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { SnapshotSource } from '../../../src/contracts/index.ts';
 import { BlockPacker, ContentReader } from '../../../src/formats/snapshots/content-blocks.ts';
@@ -306,7 +306,7 @@ describe('the sources of a snapshot', () => {
   it('are asked for no more than the next block needs', async () => {
     let given = 0;
     async function* machine() {
-      for (; given < 1000; ) {
+      for (; given < 1000;) {
         given++;
         yield patternOf(10_000);
       }

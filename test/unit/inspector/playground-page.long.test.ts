@@ -47,7 +47,7 @@ describe('docs/playground.html', () => {
     const tab = await open();
     const seen = new Set<string>();
     const scene = `document.querySelector('.scene span').textContent.trim()`;
-    for (let last = ''; !last.startsWith('Here you decide'); ) {
+    for (let last = ''; !last.startsWith('Here you decide');) {
       last = await tab.read<string>(scene);
       seen.add(last);
       await tab.read(`document.querySelector('.scene button')?.click()`);

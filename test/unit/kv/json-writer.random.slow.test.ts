@@ -1,5 +1,5 @@
 // The fast encoder of KvClient must give the bytes of canonical JSON, which checksums depend on.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { JsonWriter } from '../../../src/kv/client/json-writer.ts';
 import { canonicalJson } from '../../../src/versions/index.ts';

@@ -75,7 +75,7 @@ test('random writes of odd terms give the ranges and pages of a sorted list', as
     all.sort((a, b) => compare(a.term, b.term) || compare(a.key, b.key));
     const [prefix, from, before] = [pick(['', '', 'a']), pick(TERMS), pick([undefined, 'ab'])];
     const pages: unknown[] = [];
-    for (let size = -1; size < pages.length; ) {
+    for (let size = -1; size < pages.length;) {
       size = pages.length;
       pages.push(
         ...(await index.range({

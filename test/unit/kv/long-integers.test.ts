@@ -1,7 +1,7 @@
 // The JSON codecs keep the digits of integers that other languages have written.
 import { threeWayJson } from 'coxswain/conflicts';
 import { jsonValues, orderedJsonValues } from 'coxswain/kv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 
 describe.each([jsonValues, orderedJsonValues])('%o', (create) => {

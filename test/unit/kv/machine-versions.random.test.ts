@@ -1,7 +1,7 @@
 // A log that was written by an earlier release has the same keys, versions and revisions in a later
 // one, whenever the members were upgraded.
 import type { KvCommand, Received } from 'coxswain/kv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { KEYS, nameOf, oldCommand, received } from '../../support/kv/commands.ts';
 import { TestMachine } from '../../support/kv/machine.ts';

@@ -74,7 +74,7 @@ test('erase removes the values before each deletion, and only those namespaces l
 function empty(site, namespace) {
   fill(site, namespace, 1);
   site.apply({ type: 'write', writes: [{ namespace, key: 'k', delete: true }] });
-  for (let from = {}; from; ) {
+  for (let from = {}; from;) {
     const { after } = site.apply({ type: 'erase', ...from });
     from = after && { after };
   }

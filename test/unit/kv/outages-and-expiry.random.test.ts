@@ -1,5 +1,5 @@
 // Machine version 7: leases over elections, keys that expire without a lease, and evictions.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { TestMachine } from '../../support/kv/machine.ts';
 

@@ -1,6 +1,6 @@
 // `deletePrefix` and `rollbackPrefix`, on a machine without a cluster.
 import { KvClient, proposeWrites } from 'coxswain/kv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { howMany } from '../../support/how-many.ts';
 import { setUp } from '../../support/kv/proposer.ts';

@@ -1,6 +1,6 @@
 // Versions that the state keeps as rows of bytes come back as they were, and free their memory.
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { AttributeTable, attributesOf } from '../../../src/kv/state/rows/attributes.ts';
 import { NO_KEY } from '../../../src/kv/state/rows/hash-index.ts';

@@ -1,7 +1,7 @@
 // Whatever was written, pinned, pruned and received: an earlier state is as it was, or refused, and
 // a member that was restored from a snapshot cannot be told from the others.
 import type { KvCommand, Received } from 'coxswain/kv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { covers } from '../../../src/versions/internal.ts';
 import { anyCommand, KEYS, nameOf, received, smallNumber } from '../../support/kv/commands.ts';

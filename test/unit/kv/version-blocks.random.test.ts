@@ -3,7 +3,7 @@
 import { msgpack } from 'coxswain';
 import type { KvCommand, Write } from 'coxswain/kv';
 import { encodeVersions, type Version } from 'coxswain/versions';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, expect, test } from 'vitest';
 import { closeCommand } from '../../../src/kv/internal.ts';
 import { type Checksum, loadChecksum } from '../../../src/lib/checksum.ts';

@@ -1,6 +1,6 @@
 // Batches must not be told from the same writes one by one, except by their number of entries.
 import { KvClient, KvMachine } from 'coxswain/kv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CoxswainError } from '../../../src/errors.ts';
 import { WriteBatcher } from '../../../src/kv/internal.ts';

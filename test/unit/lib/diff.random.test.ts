@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { diffLines } from '../../../src/lib/diff.ts';
 import { jsonLines } from '../../../src/lib/json-lines.ts';

@@ -1,5 +1,5 @@
 // Histograms are subtracted and added. The result has to be that of the samples themselves.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   type HistogramSnapshot,

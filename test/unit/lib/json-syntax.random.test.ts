@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { compactJson, jsonLines } from '../../../src/lib/json-lines.ts';
 import { checkJson, lineAt } from '../../../src/lib/json-syntax.ts';

@@ -1,5 +1,5 @@
 // Merged writes with snapshots among them: a log that begins anew, and one whose beginning goes.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { LogEntry, LogWrite } from '../../../src/contracts/index.ts';
 import { MemoryLogStore } from '../../../src/memory/memory-log-store.ts';

@@ -70,7 +70,7 @@ describe('an impaired leader', () => {
   /** Lists the targets of its offers, with a gap for each time at which it takes proposals. */
   function offersOf(member: TestMember, forMs: number) {
     const targets = [member.state.leading?.handover?.to];
-    for (const untilMs = member.now + forMs; member.now < untilMs; ) {
+    for (const untilMs = member.now + forMs; member.now < untilMs;) {
       hearBeats(member, 'b', 'c');
       member.timeout();
       const to = member.state.leading?.handover?.to;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { committedIndex, type Voters, voteResult } from '../../../src/raft/quorum.ts';
 

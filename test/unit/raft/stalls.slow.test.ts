@@ -64,7 +64,7 @@ describe('a stalled leader', () => {
     ack(leader, 'e', leader.state.log.last);
     keepAlive(leader, electionMinMs, 'b', 'c', 'd');
     leader.step(begins);
-    for (const until = leader.now + 5 * electionMinMs; leader.now < until; ) {
+    for (const until = leader.now + 5 * electionMinMs; leader.now < until;) {
       expect(leader.state.leading?.handover?.to).not.toBe('e');
       keepAlive(leader, 10, 'b', 'c', 'd');
     }

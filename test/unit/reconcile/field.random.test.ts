@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Field } from '../../../src/reconcile/field.ts';
 import { check } from '../../support/versions/runs.ts';

@@ -3,7 +3,7 @@
 import type { CoxswainError } from 'coxswain';
 import { type Conflict, type ConflictResolver, type Decision, resolvers } from 'coxswain/conflicts';
 import { canonicalJson, type Version } from 'coxswain/versions';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { unpack } from 'msgpackr';
 import { describe, expect, it } from 'vitest';
 import { dotText } from '../../../src/versions/internal.ts';
@@ -44,7 +44,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 
 /** All versions of a site since it began, those of conflicts, too. */
 function* changesOf({ machine }: Site): Generator<Version, void, undefined> {
-  for (let after = 0; ; ) {
+  for (let after = 0; ;) {
     const change = machine.changeAfter(after, ALL);
     if (change === undefined) return;
     yield* change.versions;

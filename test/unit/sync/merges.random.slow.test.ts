@@ -1,7 +1,7 @@
 // Sites that each change their own field, and receive each other's versions in any order.
 import { type ConflictResolver, resolvers } from 'coxswain/conflicts';
 import type { Version } from 'coxswain/versions';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { howMany } from '../../support/how-many.ts';
 import { Site } from '../../support/sync/site.ts';

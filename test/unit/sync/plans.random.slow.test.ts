@@ -3,7 +3,7 @@ import { type ConflictResolver, resolvers } from 'coxswain/conflicts';
 import { proposeWrites } from 'coxswain/kv';
 import type { VersionPlan, VersionReceiver } from 'coxswain/sync';
 import { canonicalJson, type Vector, type Version } from 'coxswain/versions';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Site } from '../../support/sync/site.ts';
 import { checkAsync } from '../../support/versions/runs.ts';

@@ -1,5 +1,5 @@
 import { findBase } from 'coxswain/versions';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { history, isPart, type Known } from '../../support/versions/histories.ts';
 import { stampOf } from '../../support/versions/records.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { runInNewContext } from 'node:vm';
 import { canonicalJson, type JsonValue, jsonChecksum } from 'coxswain/versions';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { canonicalBytes } from '../../../src/versions/internal.ts';
 import { check } from '../../support/versions/runs.ts';

@@ -1,5 +1,5 @@
 import { checkVersion, type Version } from 'coxswain/versions';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isUsualVersion } from '../../../src/versions/internal.ts';
 import { FIRST, versionOf } from '../../support/versions/records.ts';

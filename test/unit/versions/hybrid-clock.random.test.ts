@@ -5,7 +5,7 @@ import {
   nextHybridTime,
   receiveHybridTime,
 } from 'coxswain/versions';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { check } from '../../support/versions/runs.ts';
 

@@ -1,5 +1,5 @@
 import type { RetentionPolicy } from 'coxswain/versions';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { countRetained } from '../../../src/versions/internal.ts';
 import { check } from '../../support/versions/runs.ts';

@@ -1,5 +1,5 @@
 import { absorbStamp, compareStamps, createStamp, type Order, type Stamp } from 'coxswain/versions';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareAges } from '../../../src/versions/internal.ts';
 import { history, isPart, type Known } from '../../support/versions/histories.ts';

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { decodeVersions, encodeVersions, type Version } from 'coxswain/versions';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { type Checksum, loadChecksum } from '../../../src/lib/checksum.ts';
 import { VersionEncoder } from '../../../src/versions/internal.ts';

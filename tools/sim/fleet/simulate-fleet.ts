@@ -127,7 +127,7 @@ class FleetRun {
     const versions = () => Math.max(...this.#devices.map((device) => device.countVersions(KEYS)));
     const limit = versions() + 2 * (this.#world.events['user writes'] ?? 0) + MAX_IDLE_VERSIONS;
     const waitMs = QUIET_MS + (this.#fleet.workload === 'expiry' ? MAX_TTL_MS : 0);
-    for (let quietMs = 0; quietMs < waitMs; ) {
+    for (let quietMs = 0; quietMs < waitMs;) {
       const before = revisions();
       const stepMs = Math.max(200, quietMs);
       await this.#pass(stepMs);

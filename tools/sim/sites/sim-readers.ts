@@ -95,7 +95,7 @@ export class SimReaders {
     const { restores } = this.#source();
     try {
       this.#cursor ??= { ...(await this.#copy(member)), restores };
-      for (let isMore = true; isMore; ) {
+      for (let isMore = true; isMore;) {
         const page = await this.#ask(member, { type: 'pull', ...this.#cursor });
         this.#cursor = { after: page.revision, mark: page.mark, restores };
         isMore = page.isMore;
@@ -120,7 +120,7 @@ export class SimReaders {
   async #copy(member: SimMember): Promise<{ readonly after: number; readonly mark: number }> {
     this.#keys.clear();
     const first = await this.#ask(member, { type: 'list' });
-    for (let page = first; page.isMore; ) {
+    for (let page = first; page.isMore;) {
       page = await this.#ask(member, { type: 'list', behind: page.behind });
     }
     return { after: first.revision, mark: first.mark };

@@ -4,15 +4,7 @@ import type { Dialect } from './plan.ts';
 
 /** How values are compared. */
 export type Family =
-  | 'number'
-  | 'float'
-  | 'double'
-  | 'boolean'
-  | 'text'
-  | 'padded'
-  | 'bytes'
-  | 'time'
-  | 'json';
+  'number' | 'float' | 'double' | 'boolean' | 'text' | 'padded' | 'bytes' | 'time' | 'json';
 
 export interface ColumnType {
   readonly family: Family;

@@ -70,7 +70,7 @@ export async function shrink(
   fails: (plan: Plan) => Promise<boolean>,
 ): Promise<Plan> {
   let plan = failing;
-  for (let before: Plan | undefined; before !== plan; ) {
+  for (let before: Plan | undefined; before !== plan;) {
     before = plan;
     for (const simplify of SIMPLIFICATIONS) {
       for (let at = 0, smaller = simplify(plan, 0); smaller; smaller = simplify(plan, at)) {

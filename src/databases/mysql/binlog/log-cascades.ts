@@ -40,7 +40,7 @@ export async function readDescendants(
   roots: LoggedKeys,
 ): Promise<LoggedKeys> {
   const found: LoggedKeys = new Map();
-  for (let level = roots; level.size > 0; ) {
+  for (let level = roots; level.size > 0;) {
     const next: LoggedKeys = new Map();
     for (const link of links) {
       const [parent, child] = [tables.get(link.parent.name), tables.get(link.child.name)];

@@ -139,7 +139,7 @@ export class ChangeRecords {
     let next = start;
     let ageMs = 0;
     let bytes = 0;
-    for (let total = 0; total < MAX_BATCH_KEYS && bytes < MAX_BATCH_BYTES; ) {
+    for (let total = 0; total < MAX_BATCH_KEYS && bytes < MAX_BATCH_BYTES;) {
       const limit = Math.min(this.#size.rows, MAX_BATCH_KEYS - total);
       const position = [next.until, next.xid, next.id, String(limit)];
       const { rows } = await connection.query(text, [snapshot, names, ...position]);

@@ -80,7 +80,7 @@ export async function readPageAround(
   query: PageQuery,
 ): Promise<readonly Change[]> {
   const { connection, table } = reading;
-  for (let { after } = query; ; ) {
+  for (let { after } = query; ;) {
     const page = { ...query, after };
     const keys = await selectPage(connection, table, table.key, table.catalog.sql, page);
     const last = keys.at(-1);

@@ -7,8 +7,7 @@ import type { KeyPrefix, RollbackPlan, WriteTerms } from './keys-api.ts';
 
 /** The two sides of one key's difference, or the reason why they could not be read. */
 export type KeySides =
-  | readonly [now: KeyContent | undefined, then: KeyContent | undefined]
-  | string;
+  readonly [now: KeyContent | undefined, then: KeyContent | undefined] | string;
 
 export interface BulkReview<T> {
   readonly target: T;

@@ -12,7 +12,7 @@ const CONTEXT_CHARACTERS = 60;
 /** A string says what was left out at its place. */
 export function hunksOf(lines: readonly DiffLine[]): (DiffLine | string)[] {
   const shown: (DiffLine | string)[] = [];
-  for (let from = 0; from < lines.length; ) {
+  for (let from = 0; from < lines.length;) {
     const isSame = lines[from]?.[0] === ' ';
     let to = from;
     while (to < lines.length && (lines[to]?.[0] === ' ') === isSame) to++;

@@ -100,7 +100,7 @@ export class NameBytes {
 /** Decodes a name that is not ASCII. */
 export function decodeName(view: DataView, from: number, end: number): string {
   const units: number[] = [];
-  for (let at = from; at < end; ) {
+  for (let at = from; at < end;) {
     const first = view.getUint8(at++);
     let unit = first < 0x80 ? first : first & (first < 0xe0 ? 0x1f : 0x0f);
     if (first >= 0xe0) unit = (unit << 6) | (view.getUint8(at++) & 0x3f);

@@ -90,7 +90,7 @@ export class Slabs {
 
   /** Reclaims some garbage. `moved` gets the owner and the new address of each row that moves. */
   compact(moved: (owner: number, address: number) => void): void {
-    for (let scanned = 0; this.needsCompaction && scanned < MAX_SCANNED_BYTES; ) {
+    for (let scanned = 0; this.needsCompaction && scanned < MAX_SCANNED_BYTES;) {
       const number = this.#emptiest();
       const { memory, used, view } = this.#slab(number);
       for (let at = 0; at < used; at += aligned(view.getUint16(at + LENGTH, true))) {

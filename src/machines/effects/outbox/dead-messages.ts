@@ -66,7 +66,7 @@ async function call(proposer: OutboxProposer, request: OperatorRequest, options:
 
 async function* pages(proposer: OutboxProposer, type: 'dead' | 'retry', options: WaitOptions) {
   const limit = type === 'dead' ? LISTED_PER_CALL : MAX_DEAD_PER_CALL;
-  for (let after: number | undefined = 0; after !== undefined; ) {
+  for (let after: number | undefined = 0; after !== undefined;) {
     const page = await call(proposer, { type, after, limit }, options);
     yield page;
     after = page.next;

@@ -28,7 +28,7 @@ export function handOut(step: OutboxStep, request: Exchange): HandOut {
   const handed: HandedMessage[] = [];
   if (isPaused(store, name)) return { handed, isBlocked: false };
   if (isRevised && holdsSuspect(step, consumer)) return { handed, isBlocked: true };
-  for (let bytes = 0; handed.length < room && bytes < REPLY_BYTES; ) {
+  for (let bytes = 0; handed.length < room && bytes < REPLY_BYTES;) {
     const next = nextMessage(step, name, handed.length);
     if (next === undefined || next.dueMs > entry.timeMs) break;
     const isSuspect = isRevised && next.lapses >= SUSPECT_LAPSES;

@@ -159,7 +159,7 @@ export class CallSharer {
     const waiting = this.#takeWaiting();
     const mayShare = this.#clock.now() >= this.#singlyUntilMs;
     const mixesSignals = this.#clock.now() < this.#answeredMs + ANSWERING_MS;
-    for (let from = 0; from < waiting.length; ) {
+    for (let from = 0; from < waiting.length;) {
       const { isFull, until } = runAt(waiting, from, mixesSignals);
       const run = waiting.slice(from, until);
       from = until;

@@ -59,7 +59,7 @@ export class Envelopes {
   #explain(value: unknown, root: string, cause: unknown): string {
     const ancestors = new Set<unknown>();
     let path = root;
-    for (let part = value; ancestors.size < MAX_STEPS; ) {
+    for (let part = value; ancestors.size < MAX_STEPS;) {
       if (ancestors.has(part)) return `${path} contains itself`;
       ancestors.add(part);
       const step = this.#refusedIn(part);

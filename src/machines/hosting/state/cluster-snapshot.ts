@@ -90,7 +90,7 @@ export async function readSnapshot(
 
 async function readAtLeast(chunks: AsyncIterator<Uint8Array>, bytes: number): Promise<Buffer> {
   const read: Uint8Array[] = [];
-  for (let length = 0; length < bytes; ) {
+  for (let length = 0; length < bytes;) {
     const { done, value } = await chunks.next();
     if (done === true) break;
     read.push(value);

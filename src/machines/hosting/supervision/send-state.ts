@@ -38,7 +38,7 @@ export async function sendState(
   const pieces = piecesOf(chunks, chunkBytes);
   const unlogged: StatePiece[] = [];
   let timeoutMs = TIMEOUT_MS.min;
-  for (let most = 1; isCurrent() && !signal.aborted; ) {
+  for (let most = 1; isCurrent() && !signal.aborted;) {
     while (unlogged.length < most) {
       const { value: piece } = pieces.next();
       if (piece === undefined) break;

@@ -273,7 +273,7 @@ export class VersionStarts {
     // The comparison takes its digest from this walk.
     const early = copyEarly(part);
     repairs.hurry(name);
-    for (let askMs = 0; isCurrent() && !this.#areEqual(part.supervised, entry.index); ) {
+    for (let askMs = 0; isCurrent() && !this.#areEqual(part.supervised, entry.index);) {
       if (clock.now() >= askMs) {
         checks.hurry(name);
         askMs = clock.now() + stage.pause.waitMs / 3;

@@ -14,12 +14,7 @@ import {
 import type { DeclaredIndex } from './state-gaps.ts';
 
 export type IndexVerdict =
-  | 'missing'
-  | 'equal'
-  | 'lacks-unique'
-  | 'edited'
-  | 'redefined'
-  | 'doubtful';
+  'missing' | 'equal' | 'lacks-unique' | 'edited' | 'redefined' | 'doubtful';
 
 /** The stored form is a list of these, as JSON. */
 type DeclarationRecord = readonly [

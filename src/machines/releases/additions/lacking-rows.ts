@@ -79,7 +79,7 @@ export class LackingRows {
       if (this.filler.isLackingIn(row)) keys.add(key);
       yield;
     }
-    for (let place = store?.from(0); place !== undefined; ) {
+    for (let place = store?.from(0); place !== undefined;) {
       const { page, slot } = place;
       const [start, next] = [page.startOf(slot), page.sequenceAt(slot) + 1];
       if (this.filler.isLackingInEntry(page.bytes, start)) keys.add(decodeKey(page.bytes, start));

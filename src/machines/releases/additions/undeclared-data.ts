@@ -78,7 +78,7 @@ function refuseEdits(fields: readonly string[]): void {
 function digestOfRows(value: unknown): string {
   const store = isObject(value) ? LargeMap.storeOf(value) : undefined;
   if (store !== undefined) return store.digest.slice(0, 3).join(' ');
-  for (const steps = encodeSlices([value], {}); ; ) {
+  for (const steps = encodeSlices([value], {}); ;) {
     const step = steps.next();
     if (step.done === true) return step.value[1].digest;
   }

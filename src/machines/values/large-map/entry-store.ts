@@ -83,7 +83,7 @@ export class EntryStore {
   from(sequence: number): EntryPlace | undefined {
     const { pages } = this;
     let at = 0;
-    for (let high = pages.length - 1; at < high; ) {
+    for (let high = pages.length - 1; at < high;) {
       const middle = (at + high + 1) >>> 1;
       if ((pages[middle] as Page).first <= sequence) at = middle;
       else high = middle - 1;

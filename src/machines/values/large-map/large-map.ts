@@ -1,5 +1,5 @@
 // The public face of a `LargeMap`: the interface of `Map` over an `EntryStore`.
-import type { InspectOptionsStylized } from 'node:util';
+import type { InspectContext } from 'node:util';
 import { shownKey } from '../../../encoding/msgpackr/index.ts';
 import { CoxswainError } from '../../../errors.ts';
 import { invalidOption, isThenable } from '../../../host/index.ts';
@@ -387,7 +387,7 @@ function digestOf(map: object): string | undefined {
 function inspectMap(
   this: LargeMap<unknown>,
   depth: number | null,
-  options: InspectOptionsStylized,
+  options: InspectContext,
   inspect: (value: unknown, options: object) => string,
 ): string {
   if (depth !== null && depth < 0) return options.stylize('[LargeMap]', 'special');
@@ -405,7 +405,7 @@ function inspectMap(
 
 function iterate<T>(store: EntryStore, read: (place: EntryPlace) => T): IterableIterator<T> {
   function* walk(): Generator<T, undefined> {
-    for (let place = store.from(0); place !== undefined; ) {
+    for (let place = store.from(0); place !== undefined;) {
       const sequence = place.page.sequenceAt(place.slot);
       yield read(place);
       place = store.from(sequence + 1);

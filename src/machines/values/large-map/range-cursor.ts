@@ -125,7 +125,7 @@ function recover([length, hash, key]: HashedEntry, record: Buffer | undefined): 
 
 /** Looks among the records with this head, and tries only one of those that begin alike. */
 function search({ tree }: MapIndex, head: Buffer, wanted: HashedEntry): Buffer | undefined {
-  for (let from = head; ; ) {
+  for (let from = head; ;) {
     const record = tree.firstFrom(from);
     if (record === undefined || !startsWith(record, head)) return undefined;
     const position = recover(wanted, record);

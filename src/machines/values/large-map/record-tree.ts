@@ -48,7 +48,7 @@ export class RecordLeaf {
   slotOf(key: Uint8Array, length: number): number {
     const { bytes, starts } = this;
     let low = 0;
-    for (let high = this.count; low < high; ) {
+    for (let high = this.count; low < high;) {
       const middle = (low + high) >>> 1;
       const start = starts[middle] as number;
       if (compareBytes(bytes, start, starts[middle + 1] as number, key, length) < 0) {
@@ -206,7 +206,7 @@ export class RecordTree {
   #leafOf(key: Uint8Array, length: number): number {
     const separators = this.#separators;
     let low = 1;
-    for (let high = separators.length; low < high; ) {
+    for (let high = separators.length; low < high;) {
       const middle = (low + high) >>> 1;
       if (isAbove(separators[middle] as string, key, length)) high = middle;
       else low = middle + 1;

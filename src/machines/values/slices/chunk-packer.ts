@@ -8,7 +8,7 @@ export class ChunkPacker {
   #length = 0;
 
   add(piece: Uint8Array): void {
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       if (this.#length === this.#chunk.length) this.#makeRoom();
       const count = Math.min(piece.length - at, this.#chunk.length - this.#length);
       this.#chunk.set(

@@ -38,7 +38,7 @@ export function* encodeSlices(
 ): Generator<Uint8Array, readonly [last: Uint8Array, summary: StateSummary], undefined> {
   const walk = new StateWalk(options);
   walk.add(state);
-  for (let most: number | undefined; !walk.advance(undefined, most); ) {
+  for (let most: number | undefined; !walk.advance(undefined, most);) {
     yield walk.isWithinSlice ? NO_SLICE : walk.writer.take();
     if (options.views !== undefined) most = VIEW_STEP_ITEMS;
   }

@@ -56,7 +56,7 @@ export class SliceReader {
   /** Decodes whole items, and returns the outermost value so far. Throws ERR_FRAME. */
   read(bytes: Buffer, start: number, end: number): unknown {
     this.#bytes = bytes;
-    for (this.#at = start; this.#at < end; ) this.#item();
+    for (this.#at = start; this.#at < end;) this.#item();
     return this.#root;
   }
 

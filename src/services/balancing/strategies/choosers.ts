@@ -18,11 +18,7 @@ import { createWeightedRound, nextInRound } from './weighted-round.ts';
  * - `rendezvous`: like `consistentHash`, with a more even spread, for fewer than 50 nodes.
  */
 export type Strategy =
-  | 'leastConn'
-  | 'roundRobin'
-  | 'weightedRoundRobin'
-  | 'consistentHash'
-  | 'rendezvous';
+  'leastConn' | 'roundRobin' | 'weightedRoundRobin' | 'consistentHash' | 'rendezvous';
 
 export interface Chooser {
   /** `targets` is sorted by id. It is a new list only if a node has changed. */

@@ -36,7 +36,7 @@ export class ChangeIndex {
       [this.#first, this.#last] = [floor, floor];
     }
     if (floor - this.#first > MAX_REVISIONS) this.#dropBefore(floor);
-    for (const end = Math.min(revision, this.#last + MAX_REVISIONS); this.#last < end; ) {
+    for (const end = Math.min(revision, this.#last + MAX_REVISIONS); this.#last < end;) {
       const next = log.after(this.#last);
       if (next === undefined) return;
       for (const { namespace } of next.versions) {

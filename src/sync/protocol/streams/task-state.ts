@@ -14,13 +14,7 @@ import { CoxswainError } from '../../../errors.ts';
  * - `cancelled`: it has ended for good.
  */
 export type SyncTaskState =
-  | 'pending'
-  | 'running'
-  | 'retrying'
-  | 'completed'
-  | 'failed'
-  | 'paused'
-  | 'cancelled';
+  'pending' | 'running' | 'retrying' | 'completed' | 'failed' | 'paused' | 'cancelled';
 
 /** The operations on a task. `calls` lists the states that allow each one. */
 export type TaskCall = 'pause' | 'resume' | 'cancel' | 'retry';

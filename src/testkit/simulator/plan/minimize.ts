@@ -110,7 +110,7 @@ class Minimizer<C, R> {
     let size = Math.ceil(idsOf(this.#report).length / 2);
     while (size >= 1 && this.#trials < MAX_TRIALS) {
       let removed = false;
-      for (let from = 0; from < idsOf(this.#report).length; ) {
+      for (let from = 0; from < idsOf(this.#report).length;) {
         const ids = idsOf(this.#report);
         if (keep([...ids.slice(0, from), ...ids.slice(from + size)])) removed = true;
         else from += size;

@@ -1,5 +1,5 @@
 // Messages are complete however the bytes are split, and no claimed length allocates memory.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MessageReader, writeHeader } from '../../../../src/encoding/framing/index.ts';
 import { joinBytes } from '../../../../src/lib/bytes.ts';

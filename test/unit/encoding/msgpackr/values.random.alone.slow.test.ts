@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import { msgpackr } from 'coxswain';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as packing from 'msgpackr/pack';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { msgpack } from '../../../../src/formats/index.ts';

@@ -1,5 +1,5 @@
 // `DueQueue` beside a sorted list.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DueQueue } from '../../../../src/machines/effects/outbox/due-queue.ts';
 

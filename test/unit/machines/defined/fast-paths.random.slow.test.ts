@@ -1,6 +1,6 @@
 // Each shortcut for common values gives the bytes, digests and errors of the general path.
 import { defineMachine, LargeMap, msgpack } from 'coxswain';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MsgpackReader, MsgpackWriter } from '../../../../src/encoding/msgpack/index.ts';
 import { readOnlyView } from '../../../../src/encoding/msgpackr/index.ts';

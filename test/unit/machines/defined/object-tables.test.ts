@@ -123,7 +123,7 @@ test('an object is logged whole until every member can apply a change to one key
 test('a frozen object takes a change, and a view of the state does not see that change', () => {
   const state = { frozen: Object.freeze({ a: 1 }), open: { a: 1 } };
   const digestOf = (options) => {
-    for (const steps = encodeSlices(state, options); ; ) {
+    for (const steps = encodeSlices(state, options); ;) {
       const { done, value } = steps.next();
       if (done) return value[1].digest;
     }

@@ -2,7 +2,7 @@
 // uncommitted state and a follower's state must all equal those of the plain data.
 // biome-ignore-all lint/suspicious/noAssignInExpressions: users write commands like these.
 import { inspect } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   applyRows,

@@ -1,5 +1,5 @@
 // Typed JSON gives back exactly what it was given, and refuses what is ambiguous.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { NotWhole, readTypedInput, TypedJsonWriter } from '../../../../src/machines/index.ts';
 import { areEqual } from '../../../../src/machines/values/compare-values.ts';

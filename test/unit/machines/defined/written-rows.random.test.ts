@@ -1,6 +1,6 @@
 // The old and new rows that an invariant gets explain exactly how a step has changed a table.
 import { LargeMap } from 'coxswain';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RuleCheck } from '../../../../src/machines/definition/constraints/rule-check.ts';
 import { PendingState } from '../../../../src/machines/recorder/index.ts';

@@ -1,6 +1,6 @@
 // When an alert fires, when it ends, and when somebody is told.
 import { type AlertRule, calmAlert, nextAlert } from 'coxswain/monitor';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { howMany } from '../../../support/how-many.ts';
 

@@ -1,5 +1,5 @@
 // Machines that take many commands at once: the same comes of it, however they are divided.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ApplyContext, Committed, LogEntry } from '../../../../src/contracts/index.ts';
 import type { CoxswainError } from '../../../../src/errors.ts';

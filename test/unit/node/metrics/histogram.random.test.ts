@@ -1,5 +1,5 @@
 // Buckets with fixed bounds, and the times that marks give them.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Histogram, latencyHistogram } from '../../../../src/node/metrics/histogram.ts';
 import { IndexTimes } from '../../../../src/node/metrics/index-times.ts';

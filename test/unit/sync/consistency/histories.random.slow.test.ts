@@ -1,7 +1,7 @@
 // Random histories of two sites that write, delete and replicate at any time. Nothing is lost in
 // them, so any difference that a check reports is lag mistaken for damage.
 import { ConsistencyChecker } from 'coxswain/sync';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { SyncWorld } from '../../../support/sync/sync-world.ts';
 import { checkAsync } from '../../../support/versions/runs.ts';

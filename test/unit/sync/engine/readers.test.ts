@@ -34,7 +34,7 @@ test('a reader gets every key although early changes are gone, and then what fol
     }
   };
   let first: number | undefined;
-  for (let behind = ''; ; ) {
+  for (let behind = ''; ;) {
     const page = await ask({ type: 'list', namespace: 'shop', behind, limit: 2 });
     first ??= page.revision;
     take(page.versions);

@@ -1,6 +1,6 @@
 // The next batch for a peer, given the checkpoint and version vector in its header.
 import { proposeWrites } from 'coxswain/kv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, test } from 'vitest';
 import {
   type Checkpoint,
@@ -105,7 +105,7 @@ describe('the next batch', () => {
     async (count, batches) => {
       for (const key of namesOf(count)) await write([key]);
       const seen: boolean[] = [];
-      for (let checkpoint = at(0); seen.at(-1) !== false; ) {
+      for (let checkpoint = at(0); seen.at(-1) !== false;) {
         const { isMore, next } = collectBatch(metadata, header(checkpoint), limit(10));
         seen.push(isMore);
         checkpoint = next;
@@ -166,7 +166,7 @@ describe('during a scan', () => {
     await write(['c'], 600_000);
     let checkpoint = at(2, { scan });
     const sizes: number[] = [];
-    for (let isMore = true; isMore; ) {
+    for (let isMore = true; isMore;) {
       const batch = collectBatch(metadata, header(checkpoint), limit(1, 512 * 1024));
       sizes.push(batch.versions.length);
       [checkpoint, isMore] = [batch.next, batch.isMore];
@@ -217,7 +217,7 @@ test('a transaction that no message holds is sent in parts, and known at its end
   await write(['before']);
   await write(namesOf(5), 2_000_000);
   const parts = [];
-  for (let checkpoint = at(1), isMore = true; isMore; ) {
+  for (let checkpoint = at(1), isMore = true; isMore;) {
     const batch = collectBatch(metadata, header(checkpoint), limit(2));
     parts.push([batch.versions.length, batch.next.cursor.revision, batch.versionVector?.['eu@1']]);
     ({ isMore, next: checkpoint } = batch);

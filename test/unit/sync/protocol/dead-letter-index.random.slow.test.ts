@@ -1,5 +1,5 @@
 // The index of dead letters says the same as reading all of them would.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DeadLetterIndex } from '../../../../src/sync/protocol/dead-letters/dead-letter-index.ts';
 import { howMany } from '../../../support/how-many.ts';

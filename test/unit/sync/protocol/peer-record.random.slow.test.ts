@@ -1,5 +1,5 @@
 // The cursor history that a site keeps for each peer.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { addToCursorHistory } from '../../../../src/sync/protocol/index.ts';
 import { howMany } from '../../../support/how-many.ts';

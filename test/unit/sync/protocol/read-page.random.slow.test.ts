@@ -1,5 +1,5 @@
 // A scan compares runs of keys first, and sends only runs that differ.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { digestsAfter } from '../../../../src/sync/protocol/index.ts';
 import { readPage } from '../../../../src/sync/protocol/scans/read-page.ts';
@@ -26,7 +26,7 @@ function scan(
 ): Scanned {
   const [sender, receiver] = [listedLog(theirs), listedLog(ours)];
   const [sent, sizes]: [string[], number[]] = [[], []];
-  for (let afterKey = ''; ; ) {
+  for (let afterKey = ''; ;) {
     const position = { namespace: 'n', afterKey };
     const digests = digestsAfter(receiver, position, [], runKeys);
     const { same, upTo, versions } = readPage(sender, position, most, digests);

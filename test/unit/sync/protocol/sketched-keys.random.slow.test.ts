@@ -1,5 +1,5 @@
 import { KvMachine } from 'coxswain/kv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { KeyTable } from '../../../../src/sync/protocol/checks/key-table.ts';
 import { SketchedKeys } from '../../../../src/sync/protocol/checks/sketched-keys.ts';

@@ -1,5 +1,5 @@
 // The parts of the simulator that know of members: majorities, seats, who can still be counted on.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   changed,

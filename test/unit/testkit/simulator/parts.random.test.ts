@@ -1,6 +1,6 @@
 // The simulator's own parts: order of events, seeded choices, the clock that a machine sees.
 import { Random } from 'coxswain/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Sandbox } from '../../../../src/testkit/simulator/member/sandbox.ts';
 import { EventHeap } from '../../../../src/testkit/simulator/world/event-heap.ts';

@@ -67,7 +67,7 @@ export class Chronicle {
   /** The next event that a watcher must receive. */
   next(after: number, isWatched: IsWatched): KvEvent<string> | undefined {
     let at = after;
-    for (let text = this.versions[at]; text !== undefined && !isWatched(text); ) {
+    for (let text = this.versions[at]; text !== undefined && !isWatched(text);) {
       text = this.versions[++at];
     }
     const revision = this.#ends[at];

@@ -47,7 +47,7 @@ async function compareEntries(
   expected: LogStore,
   { base, last }: StoredLog,
 ): Promise<string | undefined> {
-  for (let from = base.index + 1; from <= last.index; ) {
+  for (let from = base.index + 1; from <= last.index;) {
     const entries = await log.read(from, last.index + 1, 1 << 20);
     const others = await expected.read(from, from + entries.length, Number.POSITIVE_INFINITY);
     if (!isDeepStrictEqual(entries.map(plainEntry), others.map(plainEntry))) {

@@ -18,7 +18,7 @@ export function recorded(
   referee: Referee,
 ): StateMachine<KvCommand, KvResult, KvQuery, KvAnswer> {
   const recordAfter = (revision: number) => {
-    for (let before = revision; before < machine.revision; ) {
+    for (let before = revision; before < machine.revision;) {
       const change = machine.changeAfter(before, EVERYTHING);
       // A missing change is noticed when the next one is recorded, or at the end.
       if (change === undefined) return;

@@ -149,7 +149,7 @@ async function finishRemoval(world: World, host: Host, first: Outcome): Promise<
   const { deployment } = world;
   const remove = () => change(world, { remove: [host.id] });
   let outcome = first;
-  for (const dueMs = world.now + CHANGE_LIMIT_MS; outcome === 'unknown' && world.now < dueMs; ) {
+  for (const dueMs = world.now + CHANGE_LIMIT_MS; outcome === 'unknown' && world.now < dueMs;) {
     await world.wait(RETRY_MS);
     if (isMember(world, host.id) === false || (await remove()) === 'done') outcome = 'done';
   }

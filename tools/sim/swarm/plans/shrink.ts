@@ -30,7 +30,7 @@ export async function shrink(
     await remove(list, items.slice(half));
     await remove(list, items.slice(0, half));
   };
-  for (let before: Plan | undefined; before !== best; ) {
+  for (let before: Plan | undefined; before !== best;) {
     before = best;
     await attempt({ size: Math.min(best.size, 3) });
     await remove('events', best.events);

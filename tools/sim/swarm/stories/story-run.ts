@@ -176,7 +176,7 @@ export abstract class StoryRun {
    * rule is broken.
    */
   async watch(isTrue: () => boolean, limitMs: number, stepMs: number): Promise<boolean> {
-    for (const dueMs = this.world.now + limitMs; this.world.now < dueMs && !this.isBroken; ) {
+    for (const dueMs = this.world.now + limitMs; this.world.now < dueMs && !this.isBroken;) {
       await this.wait(stepMs);
       if (isTrue()) return !this.isBroken;
     }
