@@ -3,10 +3,10 @@ import type { Host } from './host.ts';
 import { nest, nextHost, vite } from './trials/frameworks.ts';
 import { jestWithBabel, jestWithModules, jestWithTypeScript } from './trials/jest.ts';
 import { nodeCluster, pm2 } from './trials/processes.ts';
-import { bun, deno, nodeHost, nodeWatch, pnpm } from './trials/runtimes.ts';
+import { bun, deno, node, nodeWatch, pnpm } from './trials/runtimes.ts';
 
 export const HOSTS: readonly Host[] = [
-  ...['20.19', '22.12', '24'].map(nodeHost),
+  node,
   nodeWatch,
   nodeCluster,
   pm2,

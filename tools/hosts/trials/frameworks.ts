@@ -82,7 +82,7 @@ export const nest: Host = {
       '@nestjs/common': '^12.6.0',
       '@nestjs/core': '^12.6.0',
       '@nestjs/platform-express': '^12.6.0',
-      '@types/node': '^20.19.0',
+      '@types/node': '^26.0.0',
       'reflect-metadata': '^0.2.2',
       rxjs: '^7.8.2',
       typescript: '~5.9.3',

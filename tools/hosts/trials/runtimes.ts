@@ -5,19 +5,14 @@ import type { Host } from '../host.ts';
 import type { Project } from '../project.ts';
 import type { Service } from '../service.ts';
 
-export function nodeHost(version: string): Host {
-  return {
-    name: `node-${Number.parseInt(version, 10)}`,
-    title: `Node.js ${version}`,
-    needs: 'micromamba',
-    async run(project, service) {
-      const from = '--override-channels -c conda-forge';
-      await project.run(`micromamba create -q -y -p ./runtime ${from} nodejs=${version}`);
-      await project.install();
-      await tryRuntime(project, service, 'runtime/bin/node');
-    },
-  };
-}
+export const node: Host = {
+  name: 'node',
+  title: 'Node.js 26',
+  async run(project, service) {
+    await project.install();
+    await tryRuntime(project, service, 'node');
+  },
+};
 
 export const nodeWatch: Host = {
   name: 'watch',
