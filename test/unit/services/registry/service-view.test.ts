@@ -241,7 +241,9 @@ function writeOf(id: string): Write {
   return { namespace: 'services', key: `stock/${id}`, content };
 }
 
-/** Writes so often that earlier changes are no longer stored. */
+/** Writes so often that earlier changes of the registry's namespace are no longer stored. */
 function churn(world: RegistryWorld, writes: number): void {
-  for (let write = 0; write < writes; write++) world.machine.set('busy', String(write));
+  const busy = { ...writeOf('x'), key: 'busy/x' };
+  for (let write = 0; write < writes; write++)
+    world.machine.apply({ type: 'write', writes: [busy] });
 }
