@@ -37,7 +37,7 @@ test('restores of two backups in both orders give small numbers that only increa
   expect(given.at(-1) * 100 + 99).toBeLessThan(Number.MAX_SAFE_INTEGER);
 });
 
-test('no number repeats after any sequence of restores by this release and by 0.5.0', () => {
+test('no number repeats after any sequence of restores by this release and by 0.5.0', async () => {
   const life = fc.record({
     backup: fc.nat(),
     isOldRelease: fc.boolean(),
@@ -57,7 +57,7 @@ test('no number repeats after any sequence of restores by this release and by 0.
       nowMs += ms;
     }
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test.each([1970, 2020, 2029, 9999])('a clock in %i still skips far ahead', (year) => {

@@ -75,7 +75,7 @@ describe.skipIf(server === undefined)('with foreign keys, the target is equal', 
     ];
     const id = fc.integer({ min: 1, max: 9 });
     const write = fc.tuple(fc.constantFrom(...statements), id, id);
-    const rounds = fc.sample(fc.array(write, { minLength: 40, maxLength: 40 }), {
+    const rounds = await fc.sample(fc.array(write, { minLength: 40, maxLength: 40 }), {
       numRuns: 50,
       seed: 1,
     });

@@ -9,8 +9,12 @@ const RUNS = Number(process.env['RUNS'] ?? howMany(500, 3000));
  * `holds` throws for a case in which the property is broken. `share` of the usual number of cases
  * is enough where each takes long.
  */
-export function check<T>(cases: fc.Arbitrary<T>, holds: (example: T) => void, share = 1): void {
-  fc.assert(fc.property(cases, holds), { numRuns: Math.ceil(RUNS * share) });
+export async function check<T>(
+  cases: fc.Arbitrary<T>,
+  holds: (example: T) => void,
+  share = 1,
+): Promise<void> {
+  await fc.assert(fc.property(cases, holds), { numRuns: Math.ceil(RUNS * share) });
 }
 
 /** For what needs promises, which take longer: a tenth of the cases. */
@@ -18,5 +22,5 @@ export async function checkAsync<T>(
   cases: fc.Arbitrary<T>,
   holds: (example: T) => Promise<void>,
 ): Promise<void> {
-  await fc.assert(fc.asyncProperty(cases, holds), { numRuns: Math.ceil(RUNS / 10) });
+  await fc.assert(fc.property(cases, holds), { numRuns: Math.ceil(RUNS / 10) });
 }

@@ -127,5 +127,5 @@ async function check(story) {
 }
 
 test('no fault costs the last backup, and afterwards exactly the newest backups stay', async () => {
-  await fc.assert(fc.asyncProperty(STORY, check), { numRuns: howMany(25, 500) });
+  await fc.assert(fc.property(STORY, check), { numRuns: howMany(25, 500) });
 });

@@ -254,7 +254,7 @@ describe('exportKeys', () => {
   it.each(['json', 'yaml'] as const)('writes %s that imports as the same bytes', async (format) => {
     const pair = fc.tuple(text.filter(Boolean), content);
     const pairs = fc.uniqueArray(pair, { minLength: 1, selector: ([key]) => key });
-    const property = fc.asyncProperty(pairs, async (all) => {
+    const property = fc.property(pairs, async (all) => {
       const namespace = `from${count++}`;
       await proposeWrites(proposer, {
         writes: all.map(([key, one]) => ({ namespace, key, ...one })),
@@ -267,7 +267,7 @@ describe('exportKeys', () => {
   });
 
   it('writes a .env file that imports as the same strings, or refuses the key', async () => {
-    const property = fc.asyncProperty(text, async (one) => {
+    const property = fc.property(text, async (one) => {
       const namespace = `from${count++}`;
       await load(namespace, { A: one, ['__proto__']: 'last' });
       const file = await exportKeys({ proposer, namespace, file: '.env', onWarning() {} }).catch(

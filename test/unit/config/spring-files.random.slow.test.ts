@@ -85,7 +85,7 @@ describe('a .properties file', () => {
   it('is exported as ASCII that imports as the same keys', async () => {
     const unit = fc.constantFrom(...'a =:#!\\u\t\n\r\f\0é😀`-');
     const pair = fc.tuple(fc.string({ unit, minLength: 1 }), fc.string({ unit }));
-    const property = fc.asyncProperty(fc.array(pair), async (pairs) => {
+    const property = fc.property(fc.array(pair), async (pairs) => {
       const { keys, namespace } = await holding(pairs);
       const text = await exportKeys({ proposer, namespace, format });
       expect(text).toMatch(/^[ -~\n]*$/);
@@ -320,7 +320,7 @@ describe('a nested export', () => {
       { a: {} },
       'x'.repeat(40_000),
     );
-    const property = fc.asyncProperty(fc.array(fc.tuple(key, value)), async (pairs) => {
+    const property = fc.property(fc.array(fc.tuple(key, value)), async (pairs) => {
       const { keys, namespace } = await holding(pairs);
       const text = await exportKeys({ proposer, namespace, format, nested: true });
       expect(Object.entries((await imported(text, { format })).keys)).toEqual(Object.entries(keys));

@@ -62,11 +62,11 @@ function expectSame<V>(
 }
 
 describe('replicas converge', () => {
-  it('with lastWriterWins, whatever the versions know of each other', () => {
+  it('with lastWriterWins, whatever the versions know of each other', async () => {
     const versions = historyWith('later').map((all) =>
       all.map(({ stamp }) => versionOf(dotText(stamp.dot), stamp)),
     );
-    check(versions.chain(twoWays), (ways) => expectSame(lastWriterWins(), ways));
+    await check(versions.chain(twoWays), (ways) => expectSame(lastWriterWins(), ways));
   });
 
   const apart = fc
@@ -77,8 +77,8 @@ describe('replicas converge', () => {
     ['lastWriterWins', lastWriterWins()],
     ['lastWriterWins by a number', lastWriterWins({ by: (content = 0) => content })],
     ['siteWins and then lastWriterWins', chain(siteWins(['s2', 's0']), lastWriterWins())],
-  ])('with %s, for versions that were written independently', (_title, resolver) => {
-    check(apart.chain(twoWays), (ways) => expectSame(resolver, ways));
+  ])('with %s, for versions that were written independently', async (_title, resolver) => {
+    await check(apart.chain(twoWays), (ways) => expectSame(resolver, ways));
   });
 });
 
@@ -110,8 +110,8 @@ describe('two sites make the same decision', () => {
     ['perFieldLww', resolvers.perFieldLww()],
     ['threeWayJson', resolvers.threeWayJson()],
     ['threeWayJson with lastWriterWins', resolvers.threeWayJson({ onOverlap: lastWriterWins() })],
-  ])('with %s, whichever site is the source', (_title, resolver) => {
-    check(sides, (contents) => {
+  ])('with %s, whichever site is the source', async (_title, resolver) => {
+    await check(sides, (contents) => {
       const conflict = conflictOf<unknown>(contents);
       expect(decide(resolver, turned(conflict))).toEqual(decide(resolver, conflict));
     });

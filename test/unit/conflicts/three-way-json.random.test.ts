@@ -160,17 +160,17 @@ describe('a three-way merge, for any values', () => {
   }));
   const options = fc.constantFrom<ThreeWayJsonOptions>({}, SETS, BY_ID);
 
-  it('takes changes that one side has made, or both in the same way', () => {
-    check(fc.tuple(value, value, options), ([base, changed, options]) => {
+  it('takes changes that one side has made, or both in the same way', async () => {
+    await check(fc.tuple(value, value, options), ([base, changed, options]) => {
       expect(merge({ base, source: changed, target: base }, options)).toEqual(changed);
       expect(merge({ base, source: base, target: changed }, options)).toEqual(changed);
       expect(merge({ base, source: changed, target: changed }, options)).toEqual(changed);
     });
   });
 
-  it('merges everything if overlaps are decided, without changing its inputs', () => {
+  it('merges everything if overlaps are decided, without changing its inputs', async () => {
     const sides = fc.record({ base: value, source: value, target: value });
-    check(fc.tuple(sides, options), ([sides, options]) => {
+    await check(fc.tuple(sides, options), ([sides, options]) => {
       const before = JSON.stringify(sides);
       const decided = { ...options, onOverlap: lastWriterWins() };
       const { type } = decide(threeWayJson(decided), conflictOf(sides));
@@ -179,8 +179,8 @@ describe('a three-way merge, for any values', () => {
     });
   });
 
-  it('keeps the fields that either side has added', () => {
-    check(fc.tuple(value, value, value), ([a, b, c]) => {
+  it('keeps the fields that either side has added', async () => {
+    await check(fc.tuple(value, value, value), ([a, b, c]) => {
       const merged = merge({ base: { c }, source: { c, a }, target: { c, b } });
       expect(merged).toEqual({ a, b, c });
     });

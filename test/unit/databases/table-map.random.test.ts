@@ -18,7 +18,7 @@ describe('the key of a row', () => {
     expect(mapOf({ id: 'bigint' }).keyOf({ id: 7 })).toBe('7');
   });
 
-  test.each([1, 2, 3])('differs from that of every other row, with %i columns', (count) => {
+  test.each([1, 2, 3])('differs from that of every other row, with %i columns', async (count) => {
     const names = ['a', 'b', 'c'].slice(0, count);
     const map = mapOf(Object.fromEntries(names.map((name) => [name, 'text'])), names);
     const part = fc.oneof(
@@ -26,7 +26,7 @@ describe('the key of a row', () => {
       fc.string({ unit: 'grapheme', maxLength: 5 }),
     );
     const row = fc.record(Object.fromEntries(names.map((name) => [name, part])));
-    fc.assert(
+    await fc.assert(
       fc.property(row, (each) => {
         const key = map.keyOf(each);
         expect(key).not.toBe('');
@@ -37,11 +37,11 @@ describe('the key of a row', () => {
     );
   });
 
-  test.each([1, 2])('is the only key of that row, with %i columns', (count) => {
+  test.each([1, 2])('is the only key of that row, with %i columns', async (count) => {
     const names = ['a', 'b'].slice(0, count);
     const map = mapOf(Object.fromEntries(names.map((name) => [name, 'text'])), names);
     const unit = fc.constantFrom('/', '%', '2', '5', 'F', 'f', 'x');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit, minLength: 1, maxLength: 8 }), (key) => {
         try {
           expect(map.keyOf(map.keyRowOf(key))).toBe(key);

@@ -367,11 +367,11 @@ describe.each(roles)('a clone of a %s', (_, make, changes) => {
     expect(hashState(cloneState(state))).toBe(hashState(state));
   });
 
-  it('does the same as the original, whatever happens', () => {
+  it('does the same as the original, whatever happens', async () => {
     const happenings = fc.array(fc.tuple(fc.constantFrom(...events), fc.nat(400)), {
       maxLength: 8,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(happenings, (list) => {
         const { state } = make();
         const copy = cloneState(state);

@@ -118,7 +118,7 @@ describe('the msgpack codec', () => {
     expect(() => codec.encode(loop)).toThrow(RangeError);
   });
 
-  it('refuses any value, or brings back an equal one', () => {
+  it('refuses any value, or brings back an equal one', async () => {
     // As in JSON, a zero has no sign.
     const number = fc.oneof(
       fc.integer(),
@@ -128,7 +128,7 @@ describe('the msgpack codec', () => {
     const more = { withDate: true, withTypedArray: true, withSparseArray: true };
     const anything = fc.anything({ values, ...more });
     let carried = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(anything, (value) => {
         let bytes: Uint8Array;
         try {
@@ -144,12 +144,12 @@ describe('the msgpack codec', () => {
     expect(carried).toBeGreaterThan(200);
   });
 
-  it('leaves the prototype of all objects alone, whatever bytes it decodes', () => {
+  it('leaves the prototype of all objects alone, whatever bytes it decodes', async () => {
     const before = Object.getOwnPropertyNames(Object.prototype).sort();
     const sample = Uint8Array.from(codec.encode({ list: [1, 'two', { three: new Date(3) }] }));
     let read = 0;
     const damage = fc.array(fc.tuple(fc.nat(sample.length - 1), fc.nat(255)), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(damage, (changes) => {
         const bytes = Uint8Array.from(sample);
         for (const [at, byte] of changes) bytes[at] = byte;

@@ -31,8 +31,8 @@ const append = fc.record({
 });
 const cut = fc.record({ type: fc.constantFrom('truncate', 'drop'), part: fc.nat(100) });
 
-it('packed entries behave as an array does, in memory and over the wire', () => {
-  fc.assert(
+it('packed entries behave as an array does, in memory and over the wire', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.oneof(append, append, append, cut), { maxLength: 50 }), (actions) => {
       const room = new CopyRoom();
       const bodyOf = (bytes: Uint8Array) => encodeAnew(rawCodec.command, bytes, room);
@@ -73,10 +73,10 @@ it('packed entries behave as an array does, in memory and over the wire', () => 
   );
 });
 
-it('many entries that share a block are found, cut and freed as those of an array are', () => {
+it('many entries that share a block are found, cut and freed as those of an array are', async () => {
   const sizes = fc.array(fc.nat(300), { minLength: 1, maxLength: 70 });
   const cases = fc.tuple(sizes, fc.nat(69), fc.nat(69), fc.nat(9000), fc.constantFrom(0, 200));
-  fc.assert(
+  await fc.assert(
     fc.property(cases, ([sizes, kept, begin, bytes, extra]) => {
       const room = new CopyRoom();
       const packed = new PackedEntries(1);

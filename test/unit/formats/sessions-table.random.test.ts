@@ -79,8 +79,8 @@ function small(): Sessions {
 }
 
 describe('the table of sessions as bytes', () => {
-  it('comes back exactly, in order, whatever is in it', () => {
-    fc.assert(
+  it('comes back exactly, in order, whatever is in it', async () => {
+    await fc.assert(
       fc.property(sessionsOf, (sessions) => {
         expect(listed(decode(...encodeSessions(sessions)))).toEqual(listed(sessions));
       }),
@@ -170,7 +170,7 @@ describe('the table of sessions as bytes', () => {
     );
   });
 
-  it('never throws anything else, whatever byte is wrong', () => {
+  it('never throws anything else, whatever byte is wrong', async () => {
     const bytes = joinBytes(encodeSessions(small()));
     for (let at = 0; at < bytes.length; at++) {
       for (const byte of [0, 1, 2, 0x1f, 0x20, 0x7f, 0x80, 0xff]) {
@@ -183,7 +183,7 @@ describe('the table of sessions as bytes', () => {
         }
       }
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (noise) => {
         try {
           decodeSessions(noise);

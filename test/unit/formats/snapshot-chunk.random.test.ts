@@ -50,7 +50,7 @@ describe('a piece of a snapshot', () => {
     expect(received.bytes.buffer).toBe(bytes.buffer);
   });
 
-  it('is read as it was sent, whatever is in it', () => {
+  it('is read as it was sent, whatever is in it', async () => {
     const count = fc.nat({ max: 2 ** 40 });
     const chunks = fc.record({
       stream: count,
@@ -63,7 +63,7 @@ describe('a piece of a snapshot', () => {
       id: fc.stringMatching(/^[a-z0-9-]{1,120}$/),
       bytes: fc.uint8Array({ maxLength: 300 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(chunks, (made) => {
         const { behind, bytes, from, id, index, lastTerm, later, stream, timeMs } = made;
         const header = encodeSnapshotHeader({
@@ -136,14 +136,14 @@ describe('a piece that cannot be is refused', () => {
     expect(() => read(chunkFrame(chunk, piece, header))).toThrow(refused(/format/));
   });
 
-  it('or read, whatever its header is', () => {
+  it('or read, whatever its header is', async () => {
     const headers = fc.oneof(
       fc.uint8Array({ maxLength: 200 }),
       fc
         .tuple(fc.nat(snapshotHeader.length - 1), fc.nat(255))
         .map(([at, value]) => snapshotHeader.with(at, value)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(headers, (header) => {
         const bytes = chunkFrame(chunk, piece, header);
         try {

@@ -110,7 +110,7 @@ describe('the content of a snapshot', () => {
     const library = patternOf(3000);
     const bytes = await encode('s', [library], patternOf(130_000));
     const cuts = fc.array(fc.nat(bytes.length), { maxLength: 30 });
-    const property = fc.asyncProperty(cuts, async (places) => {
+    const property = fc.property(cuts, async (places) => {
       const found = await decode('s', ...cutAt(bytes, places));
       expect(Buffer.compare(found.library, library)).toBe(0);
       expect(Buffer.compare(found.machine, patternOf(130_000))).toBe(0);
@@ -151,7 +151,7 @@ describe('damage to a snapshot', () => {
       damaged[bit >> 3] = (damaged[bit >> 3] ?? 0) ^ (1 << (bit & 7));
       expect(readAll('s', [damaged])).toMatch(/damaged/);
     });
-    fc.assert(property, { numRuns: 200 });
+    await fc.assert(property, { numRuns: 200 });
   });
 
   it('of any cut is found', async () => {

@@ -7,11 +7,11 @@ import { canonicalJson } from '../../../src/versions/index.ts';
 const writer = new JsonWriter();
 const written = (value) => Buffer.from(writer.write(value)).toString();
 
-test('JsonWriter writes what canonicalJson does, for random values', () => {
+test('JsonWriter writes what canonicalJson does, for random values', async () => {
   const strings = ['binary', 'binary-ascii'] as const;
   const values = fc.oneof(...strings.map((stringUnit) => fc.jsonValue({ stringUnit })));
   const property = fc.property(values, (value) => written(value) === canonicalJson(value));
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });
 
 test.each<[string, unknown]>([

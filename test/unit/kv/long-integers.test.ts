@@ -28,14 +28,14 @@ describe.each([jsonValues, orderedJsonValues])('%o', (create) => {
     );
   });
 
-  test('reads every number that JavaScript has written as that number', () => {
+  test('reads every number that JavaScript has written as that number', async () => {
     const numbers = fc.double({ min: 2 ** 52, max: 1e22, noNaN: true });
-    fc.assert(fc.property(numbers, (number) => decode(encode([number]))[0] === number));
+    await fc.assert(fc.property(numbers, (number) => decode(encode([number]))[0] === number));
   });
 
-  test('keeps the digits of every 64-bit integer', () => {
+  test('keeps the digits of every 64-bit integer', async () => {
     const integers = fc.bigInt(-(2n ** 64n), 2n ** 64n);
-    fc.assert(fc.property(integers, (id) => write(read(`{"id":${id}}`)) === `{"id":${id}}`));
+    await fc.assert(fc.property(integers, (id) => write(read(`{"id":${id}}`)) === `{"id":${id}}`));
   });
 
   test.each([

@@ -36,7 +36,7 @@ test('a rollback gives the keys of any earlier revision, and can itself be undon
     fc.constantFrom('a', 'a/', 'a/b', 'ab', 'b', 'é', '😀', '\uffff'),
     fc.nat(3),
   );
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(step, { maxLength: 30 }),
     fc.nat(),
     fc.constantFrom('', 'a', 'a/'),

@@ -59,7 +59,7 @@ const PLAIN = {
 
 const add = (rows, version) => rows.push(rows.find(version), version);
 
-test('a version comes back from its row with every field, and with the same kind of bytes', () => {
+test('a version comes back from its row with every field, and with the same kind of bytes', async () => {
   const property = fc.property(fc.array(change, { maxLength: 120, size: 'max' }), (changes) => {
     const rows = new RowStore();
     const versions = changes.map((each, at) => ({ ...PLAIN, ...each, revision: 2 ** 40 + at }));
@@ -69,7 +69,7 @@ test('a version comes back from its row with every field, and with the same kind
     const brief = ({ content, ...rest }) => [rest, content?.constructor, content?.join()];
     expect(read.map(brief)).toStrictEqual(versions.map(brief));
   });
-  fc.assert(property, { numRuns: 30 });
+  await fc.assert(property, { numRuns: 30 });
 });
 
 test('the longest name, content and checksum fit into one row', () => {
@@ -152,7 +152,7 @@ test('a transaction that was read before an epoch has its new dots afterwards', 
   expect(writer()).toBe('eu@2');
 });
 
-test('a row has the hash of its version, whichever fields it has', () => {
+test('a row has the hash of its version, whichever fields it has', async () => {
   const text = fc.string({ unit: 'binary-ascii', maxLength: 300, size: 'max' });
   const site = fc.constantFrom('eu@1', 'eu@10', 'e@1', 'us@0123456789abcdef0123456789abcdef.7');
   const revision = fc.oneof(count, fc.integer({ min: 1, max: 70_000 }), fc.constant(127));
@@ -182,5 +182,5 @@ test('a row has the hash of its version, whichever fields it has', () => {
     ofVersion.version(1, version);
     expect(ofRow.text).toBe(ofVersion.text);
   });
-  fc.assert(property, { numRuns: 1000 });
+  await fc.assert(property, { numRuns: 1000 });
 });

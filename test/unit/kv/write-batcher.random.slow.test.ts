@@ -54,7 +54,7 @@ test('random writes have the same results, events and state with and without bat
       }),
       ...more,
     }));
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(command, { maxLength: 40, size: 'max' }),
     async (commands) => {
       const settings = { maxBytes: 10_000 };

@@ -34,8 +34,8 @@ describe('bytes written', () => {
     },
   );
 
-  it('are read back as the same number', () => {
-    fc.assert(
+  it('are read back as the same number', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeNat(), fc.nat(0xff), fc.nat(0xffff_ffff), (large, byte, small) => {
         const block = write(13, (writer) => {
           writer.u53(large);

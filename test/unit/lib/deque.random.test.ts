@@ -60,13 +60,13 @@ describe('a deque', () => {
     expect(deque.clear()).toEqual([]);
   });
 
-  it('behaves as an array does', () => {
+  it('behaves as an array does', async () => {
     const amount = fc.nat(40);
     const action = fc.oneof(
       fc.record({ type: fc.constant('push'), amount }),
       fc.record({ type: fc.constantFrom('drop', 'cut', 'shift', 'slice', 'clear'), amount }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 60 }), (actions) => {
         const deque = new Deque<number>();
         const array: number[] = [];

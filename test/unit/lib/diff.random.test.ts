@@ -6,14 +6,14 @@ import { jsonLines } from '../../../src/lib/json-lines.ts';
 const without = (mark: string, lines: ReturnType<typeof diffLines>) =>
   lines.filter(([own]) => own !== mark).map(([, text]) => text);
 
-test('a diff contains both texts, also when they are too long to compare', () => {
+test('a diff contains both texts, also when they are too long to compare', async () => {
   const lines = fc.array(fc.constantFrom('a', 'b', 'c'));
   const long = (name: string) => Array.from({ length: 3000 }, (_, at) => name + at);
   const property = fc.property(lines, lines, (before, after) => {
     const diff = diffLines(before, after);
     expect([without('+', diff), without('-', diff)]).toEqual([before, after]);
   });
-  fc.assert(property, { examples: [[long('a'), long('b')]] });
+  await fc.assert(property, { examples: [[long('a'), long('b')]] });
 });
 
 test('a diff marks only the lines that have changed', () => {
@@ -27,10 +27,10 @@ test('a diff of a long text marks only its 50 edited lines', () => {
   expect(without(' ', diffLines(before, after))).toHaveLength(100);
 });
 
-test('JSON is indented like JSON.stringify does it, and keeps long numbers', () => {
+test('JSON is indented like JSON.stringify does it, and keeps long numbers', async () => {
   const property = fc.property(fc.jsonValue({ maxDepth: 4 }), (value) => {
     expect(jsonLines(JSON.stringify(value)).join('\n')).toBe(JSON.stringify(value, undefined, 2));
   });
-  fc.assert(property);
+  await fc.assert(property);
   expect(jsonLines('[1795292668348461057]')[1]).toBe('  1795292668348461057');
 });

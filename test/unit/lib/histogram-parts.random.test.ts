@@ -16,8 +16,8 @@ function histogramOf(...lists: readonly (readonly number[])[]): HistogramSnapsho
   return histogram.snapshot();
 }
 
-test('a histogram of two has the samples of both', () => {
-  fc.assert(
+test('a histogram of two has the samples of both', async () => {
+  await fc.assert(
     fc.property(samples, samples, (one, other) => {
       const { sum, ...both } = histogramOfBoth(histogramOf(one), histogramOf(other));
       const { sum: expected, ...direct } = histogramOf(one, other);
@@ -27,8 +27,8 @@ test('a histogram of two has the samples of both', () => {
   );
 });
 
-test('what a histogram has gained since a moment are the samples since then', () => {
-  fc.assert(
+test('what a histogram has gained since a moment are the samples since then', async () => {
+  await fc.assert(
     fc.property(samples, samples, (before, since) => {
       const gained = histogramSince(histogramOf(before, since), histogramOf(before));
       const direct = histogramOf(since);

@@ -13,18 +13,18 @@ function isJson(text: string): boolean {
   }
 }
 
-test('the editor accepts exactly the JSON that JSON.parse accepts', () => {
+test('the editor accepts exactly the JSON that JSON.parse accepts', async () => {
   const insert = fc.constantFrom('', ...'{}[],:"\\ \n\t\u00a0\ufeff0-.eu/');
   const damaged = fc
     .tuple(fc.json(), fc.nat(), fc.nat(2), insert)
     .map(([json, at, cut, text]) => [...json].toSpliced(at % json.length, cut, text).join(''));
   const agrees = (text: string) => (checkJson(text).fault === undefined) === isJson(text);
-  fc.assert(fc.property(damaged, agrees), { numRuns: howMany(1000, 100_000) });
+  await fc.assert(fc.property(damaged, agrees), { numRuns: howMany(1000, 100_000) });
 });
 
-test('indenting JSON and compacting it again changes no character', () => {
+test('indenting JSON and compacting it again changes no character', async () => {
   const isKept = (json: string) => compactJson(jsonLines(json).join('\n')) === json;
-  fc.assert(fc.property(fc.json(), isKept), { numRuns: 200 });
+  await fc.assert(fc.property(fc.json(), isKept), { numRuns: 200 });
 });
 
 test.each([

@@ -17,9 +17,9 @@ describe('a short text', () => {
     expect([...written('')]).toEqual([0]);
   });
 
-  it('is decoded as it was encoded', () => {
+  it('is decoded as it was encoded', async () => {
     const texts = fc.string({ unit: 'binary', maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (text) => {
         const bytes = written(text);
         expect(bytes.length).toBe(textBytes(text));

@@ -188,7 +188,7 @@ describe('a chain of merged writes with snapshots', () => {
 
   it('leaves the log that they leave one after another, however they are grouped', async () => {
     await fc.assert(
-      fc.asyncProperty(groups, async (groups) => {
+      fc.property(groups, async (groups) => {
         const log = new Log();
         const [alone, merged] = [new MemoryLogStore(), new MemoryLogStore()];
         await Promise.all([alone.load(), merged.load()]);

@@ -123,9 +123,9 @@ describe('a chain of merged writes', () => {
   const keep = fc.option(fc.double({ min: 0, max: 1, noNaN: true }), { nil: undefined });
   const change: fc.Arbitrary<Change> = fc.record({ keep, add: fc.nat(3) });
 
-  it('leaves the very log that they leave one after another, however they are grouped', () => {
+  it('leaves the very log that they leave one after another, however they are grouped', async () => {
     const groups = fc.array(fc.array(change, { minLength: 1, maxLength: 4 }), { maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(5), groups, (stored, groups) => {
         let tags = 0;
         const log: Disk = Array.from({ length: stored }, () => `e${++tags}`);

@@ -227,9 +227,9 @@ function overlap(one: Configuration, other: Configuration): boolean {
 }
 
 describe('any sequence of changes', () => {
-  it('keeps a voter, has each member in one list, and keeps majorities that overlap', () => {
+  it('keeps a voter, has each member in one list, and keeps majorities that overlap', async () => {
     const first = fc.subarray([...names], { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(first, fc.array(anyMove, { maxLength: 12 }), (voters, moves) => {
         let config = configOf({ voters });
         for (const move of moves) {

@@ -136,13 +136,13 @@ describe('the progress of a follower', () => {
     expect(overdue().slice(0, 3)).toEqual([1, 3, 7]);
   });
 
-  it('keeps match below next and never lets match or stream go back', () => {
+  it('keeps match below next and never lets match or stream go back', async () => {
     const action = fc.oneof(
       fc.record({ type: fc.constant('send'), value: fc.integer({ min: 1, max: 3 }) }),
       fc.record({ type: fc.constant('match'), value: fc.nat(12) }),
       fc.record({ type: fc.constantFrom('restart', 'resend'), value: fc.nat(12) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 40 }), (actions) => {
         const progress = createProgress(3, 0, 1);
         for (const { type, value } of actions) {

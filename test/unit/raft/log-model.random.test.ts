@@ -127,9 +127,9 @@ describe('a log under random appends, truncations, compactions and resets', () =
   const base = fc.record({ index: fc.constantFrom(0, 1, 63, 64, 1000), term: fc.nat(3) });
   const stored = fc.array(fc.record({ add: fc.nat(1), size: fc.nat(50) }), { maxLength: 70 });
 
-  it('answers as an array does that is scanned', () => {
+  it('answers as an array does that is scanned', async () => {
     let grown = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(base, stored, fc.array(action), questions, (base, stored, actions, questions) => {
         let term = base.term;
         const entries = stored.map(({ add, size }) => {

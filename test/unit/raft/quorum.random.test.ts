@@ -56,8 +56,8 @@ describe('the committed index', () => {
     expect(committedIndex(config, (id) => at[id] ?? 0)).toBe(3);
   });
 
-  it('does not depend on the order in which the voters are named', () => {
-    fc.assert(
+  it('does not depend on the order in which the voters are named', async () => {
+    await fc.assert(
       fc.property(fc.shuffledSubarray(IDS), matches, (voters, at) => {
         const sorted = committedIndex(majority([...voters].sort()), (id) => at[id] ?? 0);
         expect(committedIndex(majority(voters), (id) => at[id] ?? 0)).toBe(sorted);
@@ -65,8 +65,8 @@ describe('the committed index', () => {
     );
   });
 
-  it('is the highest index that a majority of each half has passed', () => {
-    fc.assert(
+  it('is the highest index that a majority of each half has passed', async () => {
+    await fc.assert(
       fc.property(config, matches, (config, at) => {
         const matchOf = (id: string) => at[id] ?? 0;
         expect(committedIndex(config, matchOf)).toBe(naiveCommitted(config, matchOf));
@@ -110,8 +110,8 @@ describe('the result of a vote', () => {
     );
   });
 
-  it('is that of a naive count of each half', () => {
-    fc.assert(
+  it('is that of a naive count of each half', async () => {
+    await fc.assert(
       fc.property(config, ballots, (config, votes) => {
         const voteOf = (id: string) => votes[id];
         expect(voteResult(config, voteOf)).toBe(naiveVote(config, voteOf));

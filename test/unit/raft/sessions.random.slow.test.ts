@@ -211,8 +211,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe('any interleaving of commands, repeats, fences, floors and expiry', () => {
-  it('applies each sequence at most once, and the answer of a fence stays true', () => {
-    fc.assert(
+  it('applies each sequence at most once, and the answer of a fence stays true', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const table = new Table();
         const ids: number[] = [table.open() ?? 0];

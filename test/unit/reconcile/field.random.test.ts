@@ -18,15 +18,15 @@ function naiveProduct(a, b) {
   return product;
 }
 
-it('a product in the field is the remainder of the product of two polynomials', () => {
-  check(fc.tuple(number, number), ([a, b]) => {
+it('a product in the field is the remainder of the product of two polynomials', async () => {
+  await check(fc.tuple(number, number), ([a, b]) => {
     const { high, low } = new Field().multiply(...halvesOf(a), ...halvesOf(b));
     expect([low, high]).toEqual(halvesOf(naiveProduct(a, b)));
   });
 });
 
-it('a division in the field undoes a multiplication, and a division by 0 ends', () => {
-  check(fc.tuple(number, number), ([a, b]) => {
+it('a division in the field undoes a multiplication, and a division by 0 ends', async () => {
+  await check(fc.tuple(number, number), ([a, b]) => {
     const { high, low } = new Field().divide(...halvesOf(naiveProduct(a, b)), ...halvesOf(b));
     expect([low, high]).toEqual(halvesOf(b === 0n ? 0n : a));
   });

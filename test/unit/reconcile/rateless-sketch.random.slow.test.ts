@@ -53,15 +53,15 @@ function decodeCellByCell(local, remote) {
 }
 
 describe('RatelessSketch', () => {
-  it('finds what a comparison of both lists finds, as soon as it can decode', () => {
-    check(fc.tuple(set, set), ([local, remote]) => {
+  it('finds what a comparison of both lists finds, as soon as it can decode', async () => {
+    await check(fc.tuple(set, set), ([local, remote]) => {
       const { cells: _, ...found } = decodeCellByCell(sketchOf(local), sketchOf(remote));
       expect(found).toEqual(naiveDifference(local, remote));
     });
   });
 
-  it('is the same after any order of additions and removals', () => {
-    check(fc.tuple(set, set), ([stays, leaves]) => {
+  it('is the same after any order of additions and removals', async () => {
+    await check(fc.tuple(set, set), ([stays, leaves]) => {
       const names = new Set(stays.map(keyOf));
       const removed = leaves.filter((each) => !names.has(keyOf(each)));
       const sketch = sketchOf([...removed, ...[...stays].reverse()], { size: 100 });
@@ -79,16 +79,16 @@ describe('RatelessSketch', () => {
     expect(cells).toBeLessThan(1000);
   });
 
-  it('counts a key with another version as one difference, and finds it in one cell', () => {
-    check(fc.tuple(hash, hash), ([key, version]) => {
+  it('counts a key with another version as one difference, and finds it in one cell', async () => {
+    await check(fc.tuple(hash, hash), ([key, version]) => {
       const [a, b] = [version, version ^ 1n].map((version) => sketchOf([{ key, version }]));
       expect(RatelessSketch.estimate(a, b.summary())).toBe(1);
       expect(decodeCellByCell(a, b)).toMatchObject({ changed: [key], cells: 1 });
     });
   });
 
-  it('replaces a version as if the key had been added with the new one', () => {
-    check(fc.tuple(element, hash), ([{ key, version }, next]) => {
+  it('replaces a version as if the key had been added with the new one', async () => {
+    await check(fc.tuple(element, hash), ([{ key, version }, next]) => {
       const sketch = sketchOf([{ key, version }], { size: 100 });
       sketch.replace(key, version, next);
       expect(hexOf(sketch)).toBe(hexOf(sketchOf([{ key, version: next }], { size: 100 })));
@@ -115,8 +115,8 @@ describe('RatelessSketch', () => {
 });
 
 describe('the summary of a sketch', () => {
-  it('tells equal sets from sets that differ', () => {
-    check(fc.tuple(set, set), ([local, remote]) => {
+  it('tells equal sets from sets that differ', async () => {
+    await check(fc.tuple(set, set), ([local, remote]) => {
       const estimate = RatelessSketch.estimate(sketchOf(local), sketchOf(remote).summary());
       const differing = Object.values(naiveDifference(local, remote)).flat();
       expect(estimate === 0).toBe(differing.length === 0);
@@ -144,14 +144,17 @@ describe('the summary of a sketch', () => {
 });
 
 describe('crafted elements', () => {
-  it('are told apart although their hashes add up to that of another element', () => {
-    check(fc.uniqueArray(hash, { minLength: 3, maxLength: 3 }), ([a = 0n, b = 0n, c = 0n]) => {
-      // One side has two of them and the other side one, so the first cell looks like one element.
-      const local = [a, b].map((key) => ({ key, version: key }));
-      const remote = [{ key: c, version: c }];
-      const { cells: _, ...found } = decodeCellByCell(sketchOf(local), sketchOf(remote));
-      expect(found).toEqual(naiveDifference(local, remote));
-    });
+  it('are told apart although their hashes add up to that of another element', async () => {
+    await check(
+      fc.uniqueArray(hash, { minLength: 3, maxLength: 3 }),
+      ([a = 0n, b = 0n, c = 0n]) => {
+        // One side has two of them and the other side one, so the first cell looks like one element.
+        const local = [a, b].map((key) => ({ key, version: key }));
+        const remote = [{ key: c, version: c }];
+        const { cells: _, ...found } = decodeCellByCell(sketchOf(local), sketchOf(remote));
+        expect(found).toEqual(naiveDifference(local, remote));
+      },
+    );
   });
 
   it('do not cancel each other as a set whose hashes add up to nothing', () => {
@@ -174,9 +177,9 @@ describe('crafted elements', () => {
 });
 
 describe('damaged cells', () => {
-  it('are never decoded to a wrong difference, whichever bit has changed', () => {
+  it('are never decoded to a wrong difference, whichever bit has changed', async () => {
     const damage = fc.record({ at: fc.nat(), bit: fc.nat(7), set, other: set });
-    check(damage, ({ at, bit, other, set }) => {
+    await check(damage, ({ at, bit, other, set }) => {
       const cells = sketchOf(other).cells(0, 300);
       cells[at % cells.length] ^= 1 << bit;
       expect(RatelessSketch.decode(sketchOf(set), cells)).toEqual({ ok: false });

@@ -89,7 +89,7 @@ class Fields {
 
 it('two sites keep every field although both write again before they receive a merge', async () => {
   await fc.assert(
-    fc.asyncProperty(steps, async (steps) => {
+    fc.property(steps, async (steps) => {
       const fields = await Fields.create(2);
       for (const step of steps) await fields.take(step);
       await fields.settle();
@@ -103,7 +103,7 @@ it('three and four sites keep every field that each has changed before the excha
   for (const count of [3, 4]) {
     const order = fc.array(fc.nat(2 ** 30), { minLength: 20, maxLength: 20 });
     await fc.assert(
-      fc.asyncProperty(order, async (order) => {
+      fc.property(order, async (order) => {
         const fields = await Fields.create(count);
         for (const at of fields.sites.keys()) await fields.write(at);
         // No site writes further, so every common ancestor has been some site's latest version.
@@ -160,7 +160,7 @@ it.each<[string, Resolvers]>([
   ],
 ])('sites whose resolvers disagree still end with one version: %s', async (_, resolvers) => {
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 2, max: 4 }), steps, async (count, steps) => {
+    fc.property(fc.integer({ min: 2, max: 4 }), steps, async (count, steps) => {
       const fields = await Fields.create(count, resolvers);
       for (const step of steps) await fields.take(step);
       await fields.settle();

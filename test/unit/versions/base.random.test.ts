@@ -42,8 +42,8 @@ describe('findBase', () => {
     expect(findBase(left, apart, [first, second])).toEqual({ type: 'none' });
   });
 
-  it('never misses a later version that both sides know', () => {
-    check(cases, ([all, a, b]) => {
+  it('never misses a later version that both sides know', async () => {
+    await check(cases, ([all, a, b]) => {
       const base = findBase(a.stamp, b.stamp, all);
       const shared = all.filter((version) => isKnown(version, a, b));
       if (base.type !== 'found') {
@@ -57,8 +57,8 @@ describe('findBase', () => {
     });
   });
 
-  it('finds the same ancestor in a pruned history, or says that it was pruned', () => {
-    check(cases, ([all, a, b, isLeft]) => {
+  it('finds the same ancestor in a pruned history, or says that it was pruned', async () => {
+    await check(cases, ([all, a, b, isLeft]) => {
       if (!all.every(({ isNew }) => isNew)) return;
       const whole = findBase(a.stamp, b.stamp, all);
       const left = findBase(a.stamp, b.stamp, all.filter((_, at) => isLeft[at]).reverse());

@@ -31,22 +31,22 @@ describe('canonical JSON', () => {
     expect(canonicalJson(value)).toBe(text);
   });
 
-  it('parses back to the same value', () => {
-    check(json, (value) => {
+  it('parses back to the same value', async () => {
+    await check(json, (value) => {
       expect(JSON.parse(canonicalJson(value))).toEqual(JSON.parse(JSON.stringify(value)));
     });
   });
 
-  it('is encoded as UTF-8', () => {
-    check(fc.string({ unit: 'binary' }), (text) => {
+  it('is encoded as UTF-8', async () => {
+    await check(fc.string({ unit: 'binary' }), (text) => {
       expect(Buffer.from(canonicalBytes(text)).toString()).toBe(canonicalJson(text));
     });
   });
 
   // With JSON.stringify, sites that write keys in different orders would get different checksums.
-  it('gives the same checksum whatever the order of the keys', () => {
+  it('gives the same checksum whatever the order of the keys', async () => {
     expect(jsonChecksum({ a: 1, b: 2 }, sha256)).toBe(jsonChecksum({ b: 2, a: 1 }, sha256));
-    check(json, (value) => {
+    await check(json, (value) => {
       expect(canonicalJson(turned(value))).toBe(canonicalJson(value));
     });
   });

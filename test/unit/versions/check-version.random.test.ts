@@ -74,14 +74,14 @@ describe('checkVersion', () => {
     );
   });
 
-  it('refuses values that are not versions with ERR_VERSION_RECORD', () => {
+  it('refuses values that are not versions with ERR_VERSION_RECORD', async () => {
     const field = fc.constantFrom(...Object.keys(full));
     const whole = fc.constantFrom(full, versionOf());
     const broken = fc.tuple(whole, field, fc.anything()).map(([version, name, value]) => ({
       ...version,
       [name]: value,
     }));
-    check(fc.oneof(broken, fc.anything()), (input) => {
+    await check(fc.oneof(broken, fc.anything()), (input) => {
       try {
         checkVersion(input);
       } catch (error) {

@@ -30,8 +30,8 @@ describe('a hybrid clock', () => {
     expect(nextHybridTime('000000000005ffff', 5)).toBe('0000000000060000');
   });
 
-  it('never goes back, whatever the time of day is', () => {
-    check(fc.tuple(time, ms), ([last, proposed]) => {
+  it('never goes back, whatever the time of day is', async () => {
+    await check(fc.tuple(time, ms), ([last, proposed]) => {
       const next = nextHybridTime(last, proposed);
       expect(next > last).toBe(true);
       expect(next).toHaveLength(16);
@@ -39,9 +39,9 @@ describe('a hybrid clock', () => {
     });
   });
 
-  it('gives the same times as a new clock that starts at the last value', () => {
+  it('gives the same times as a new clock that starts at the last value', async () => {
     const near = fc.tuple(time, fc.array(fc.nat(3), { maxLength: 20 }));
-    check(near, ([start, steps]) => {
+    await check(near, ([start, steps]) => {
       const clock = new HybridClock(start);
       let last = start;
       for (const step of steps) {
@@ -53,8 +53,8 @@ describe('a hybrid clock', () => {
     });
   });
 
-  it('ignores the clock of a site that is too far ahead', () => {
-    check(fc.tuple(time, time, ms, fc.nat(100_000)), ([last, remote, now, maxAhead]) => {
+  it('ignores the clock of a site that is too far ahead', async () => {
+    await check(fc.tuple(time, time, ms, fc.nat(100_000)), ([last, remote, now, maxAhead]) => {
       const next = receiveHybridTime(last, remote, now, maxAhead);
       const isTooFar = hybridTimeMs(remote) > now + maxAhead;
       expect(next).toBe(isTooFar ? undefined : [last, remote].sort()[1]);

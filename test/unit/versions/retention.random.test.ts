@@ -38,8 +38,8 @@ describe('retention', () => {
     expect(countRetained([first, last], { maxAgeMs: 15 }, 50)).toBe(2);
   });
 
-  it('always keeps the newest version, and removes nothing more when run again', () => {
-    check(fc.tuple(histories, policies, fc.nat(200)), ([history, policy, now]) => {
+  it('always keeps the newest version, and removes nothing more when run again', async () => {
+    await check(fc.tuple(histories, policies, fc.nat(200)), ([history, policy, now]) => {
       const count = countRetained(history, policy, now);
       expect(count).toBeGreaterThan(0);
       expect(countRetained(history.slice(0, count), policy, now)).toBe(count);

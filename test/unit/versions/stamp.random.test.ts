@@ -53,15 +53,15 @@ describe('compareStamps', () => {
     expect(compareStamps(b, a)).toBe(OPPOSITE[order]);
   });
 
-  it('agrees with comparing the sets of known writes', () => {
-    check(pick(2), ([a, b]) => {
+  it('agrees with comparing the sets of known writes', async () => {
+    await check(pick(2), ([a, b]) => {
       if (a === undefined || b === undefined) return;
       expect(compareStamps(a.stamp, b.stamp)).toBe(truth(a, b));
     });
   });
 
-  it('is a partial order: reflexive, antisymmetric, transitive', () => {
-    check(pick(3), (known) => {
+  it('is a partial order: reflexive, antisymmetric, transitive', async () => {
+    await check(pick(3), (known) => {
       const [a, b, c] = known.map(({ stamp }) => stamp);
       if (a === undefined || b === undefined || c === undefined) return;
       expect(compareStamps(a, a)).toBe('identical');
@@ -81,8 +81,8 @@ describe('compareStamps', () => {
 });
 
 describe('compareAges', () => {
-  it('orders each write after all that its writer had seen', () => {
-    check(pick(2), ([a, b]) => {
+  it('orders each write after all that its writer had seen', async () => {
+    await check(pick(2), ([a, b]) => {
       if (a === undefined || b === undefined) return;
       const age = compareAges(a.stamp, b.stamp);
       if (b.isNew && a.writes.size < b.writes.size && isPart(a.writes, b.writes)) {
@@ -94,10 +94,10 @@ describe('compareAges', () => {
 });
 
 describe('absorbStamp', () => {
-  it('gives the same stamp in any order and grouping if the later version is kept', () => {
+  it('gives the same stamp in any order and grouping if the later version is kept', async () => {
     const join = (a: Stamp, b: Stamp) =>
       compareAges(a, b) < 0 ? absorbStamp(b, a) : absorbStamp(a, b);
-    check(pick(3), (known) => {
+    await check(pick(3), (known) => {
       const [a, b, c] = known.map(({ stamp }) => stamp);
       if (a === undefined || b === undefined || c === undefined) return;
       const joined = join(join(a, b), c);

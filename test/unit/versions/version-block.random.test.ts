@@ -33,12 +33,12 @@ function forge(block: Uint8Array): Uint8Array {
 }
 
 describe('a block of versions', () => {
-  test('gives back every version that a site may send', () => {
+  test('gives back every version that a site may send', async () => {
     const holds = (versions: readonly Version[]) => {
       const again = decodeVersions(encodeVersions(versions, checksum), checksum);
       if (!isDeepStrictEqual(again, versions)) expect(again).toEqual(versions);
     };
-    check(fc.array(anyVersion, { maxLength: 4 }), holds, 0.1);
+    await check(fc.array(anyVersion, { maxLength: 4 }), holds, 0.1);
   });
 
   test('is the same when the encoder has written longer blocks before', () => {
@@ -70,13 +70,13 @@ describe('a block of versions', () => {
     }
   });
 
-  test('comes to a typed error, and no long wait, when somebody has forged its rows', () => {
+  test('comes to a typed error, and no long wait, when somebody has forged its rows', async () => {
     const block = encodeVersions(USERS.slice(0, 3), checksum);
     const changes = fc.array(fc.tuple(fc.nat({ max: block.length - 15 }), fc.nat({ max: 255 })), {
       minLength: 1,
       maxLength: 4,
     });
-    check(changes, (places) => {
+    await check(changes, (places) => {
       const forged = Uint8Array.from(block);
       for (const [at, value] of places) forged[14 + at] = value;
       try {

@@ -8,13 +8,13 @@ import { check } from '../../support/versions/runs.ts';
 const encode = (text: string) => new TextEncoder().encode(text);
 
 describe('a version in JSON', () => {
-  test('is the same version again after it was a text', () => {
+  test('is the same version again after it was a text', async () => {
     const holds = (version: Version) => {
       const text = JSON.stringify(versionToJson(version));
       const again = versionFromJson(JSON.parse(text));
       if (!isDeepStrictEqual(again, version)) expect(again).toEqual(version);
     };
-    check(anyVersion, holds, 0.1);
+    await check(anyVersion, holds, 0.1);
   });
 
   test.each([

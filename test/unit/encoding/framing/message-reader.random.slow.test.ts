@@ -33,14 +33,14 @@ const messages = [1, 0, MAX_BYTES, 2, 700].map((bytes, at) =>
 const stream = joinBytes(messages);
 const whole = ['6 0 1', '6 undefined 0', `6 2 ${MAX_BYTES}`, '6 3 2', '6 4 700'];
 
-test('messages are complete wherever the bytes were split', () => {
+test('messages are complete wherever the bytes were split', async () => {
   expect(read([stream])).toEqual(whole);
   expect(read(Array.from(stream, (byte) => Uint8Array.of(byte)))).toEqual(whole);
   for (let cut = 0; cut <= stream.length; cut += 1) {
     if (cut > 20 && cut < stream.length - 720 && cut % 97 !== 0) continue;
     expect(read([stream.subarray(0, cut), stream.subarray(cut)])).toEqual(whole);
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.nat(stream.length), { maxLength: 9 }), (cuts) => {
       const ends = [0, ...cuts.sort((x, y) => x - y), stream.length];
       expect(read(ends.map((end, at) => stream.subarray(ends[at - 1] ?? 0, end)))).toEqual(whole);

@@ -40,9 +40,9 @@ describe('MessagePack', () => {
     }
   });
 
-  it('reads back every JSON value, and -0', () => {
+  it('reads back every JSON value, and -0', async () => {
     expect(Object.is(travel(-0), -0)).toBe(true);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.json({ stringUnit: 'binary' }), (json) => {
         const value: unknown = JSON.parse(json);
         if (json.includes('__proto__')) return;
@@ -77,7 +77,7 @@ describe('MessagePack', () => {
     expect(travel(holes)).toStrictEqual([1, undefined, 3]);
   });
 
-  it('writes and reads the same bytes as earlier releases', () => {
+  it('writes and reads the same bytes as earlier releases', async () => {
     const number = fc.oneof(
       fc.integer(),
       fc.maxSafeInteger(),
@@ -91,7 +91,7 @@ describe('MessagePack', () => {
       withNullPrototype: true,
       key: text.filter((key) => key !== '__proto__' && key !== 'toJSON' && key !== 'constructor'),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(plain, fc.uint8Array({ maxLength: 300 }), (value, bytes) => {
         const both = { value, bytes };
         const written = Uint8Array.from(earlier.pack(both));

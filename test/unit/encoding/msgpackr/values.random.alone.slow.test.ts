@@ -143,17 +143,17 @@ describe.each(['without', 'with'])('msgpackr %s its native part', (mode) => {
     expect(isNative).toBe(mode === 'with');
   });
 
-  test('brings back every supported value exactly, and encodes it to the same bytes again', () => {
+  test('brings back every supported value exactly, and encodes it to the same bytes again', async () => {
     const property = fc.property(fc.oneof(leaf, graphs, graphs, graphs), (value) => {
       const decoded = again(value);
       expectExact(decoded, value);
       expect(Buffer.compare(codec.encode(decoded), codec.encode(value))).toBe(0);
       expectExact(asInput(value), value);
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  test('refuses every other value with its path', () => {
+  test('refuses every other value with its path', async () => {
     const wrappers = fc.array(fc.constantFrom(...WRAPPERS), { maxLength: 6 });
     const property = fc.property(fc.constantFrom(...UNSUPPORTED), wrappers, ([part, what], all) => {
       const value = all.reduceRight((inner, [around]) => around(inner), part as unknown);
@@ -161,7 +161,7 @@ describe.each(['without', 'with'])('msgpackr %s its native part', (mode) => {
       expect(() => codec.encode(value)).toThrow(message);
       expect(() => wrap(value, 'value')).toThrow(message);
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
   test.each([
@@ -286,7 +286,7 @@ describe('the encoding of a state in slices', () => {
     expect(sliced({ 90000: 1, name: 1 }).heapBytes).toBeLessThan(200);
   });
 
-  test('brings back every supported value exactly, and encodes it to the same bytes again', () => {
+  test('brings back every supported value exactly, and encodes it to the same bytes again', async () => {
     const property = fc.property(fc.array(fc.oneof(leaf, graphs, graphs)), (state) => {
       const { bytes, fault } = sliced(state);
       expect(fault).toBeUndefined();
@@ -294,10 +294,10 @@ describe('the encoding of a state in slices', () => {
       expect(sliced(read(bytes)).bytes.equals(bytes)).toBe(true);
       expect(sliced(read(bytes)).digest).toBe(sliced(state).digest);
     });
-    fc.assert(property, { ...RUNS, numRuns: RUNS.numRuns / 4 });
+    await fc.assert(property, { ...RUNS, numRuns: RUNS.numRuns / 4 });
   });
 
-  test('names every other value as msgpackr does', () => {
+  test('names every other value as msgpackr does', async () => {
     const wrappers = fc.array(fc.constantFrom(...WRAPPERS), { minLength: 1, maxLength: 6 });
     const odd = [
       [Object.defineProperty({}, 'id', { value: 1 })],
@@ -313,7 +313,7 @@ describe('the encoding of a state in slices', () => {
         expect(() => codec.encode(state)).toThrow(fault.replace(/^state/, 'value'));
       },
     );
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
   test('keeps references, holes and names across many slices', () => {

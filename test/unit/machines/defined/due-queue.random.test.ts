@@ -5,13 +5,13 @@ import { DueQueue } from '../../../../src/machines/effects/outbox/due-queue.ts';
 
 const compare = (one, other) => one.dueMs - other.dueMs || one.id - other.id;
 
-test('a DueQueue gives its earliest item, after any additions and deletions', () => {
+test('a DueQueue gives its earliest item, after any additions and deletions', async () => {
   // Most items come later than the one before, so that the list and the heap are both used.
   const step = fc.oneof(
     fc.record({ laterMs: fc.integer({ min: -2, max: 5 }) }),
     fc.record({ deleted: fc.oneof(fc.constant(0), fc.nat()) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
       const queue = new DueQueue((one, other) => compare(one, other) < 0);
       const sorted = [];

@@ -92,14 +92,14 @@ function walked(state, options?) {
   return { slices: [...yielded, value[0]].map(hexOf), summary: value[1] };
 }
 
-test('a flat value of a LargeMap has the same bytes and hash', () => {
+test('a flat value of a LargeMap has the same bytes and hash', async () => {
   const holds = fc.property(text, fields, twist, (key, entries, twisted) =>
     expectSame((recordOf) => hexOf(copyEntry(encodeEntry(key, recordOf(entries, twisted)), 0))),
   );
-  fc.assert(holds, RUNS);
+  await fc.assert(holds, RUNS);
 });
 
-test('flat rows are logged with the same numbers of names and objects', () => {
+test('flat rows are logged with the same numbers of names and objects', async () => {
   const holds = fc.property(fc.array(fc.tuple(leaf, fields)), (rows) =>
     expectSame((recordOf) => {
       const writer = new ChangeWriter();
@@ -110,10 +110,10 @@ test('flat rows are logged with the same numbers of names and objects', () => {
       return hexOf(writer.finish());
     }),
   );
-  fc.assert(holds, RUNS);
+  await fc.assert(holds, RUNS);
 });
 
-test('a command that reads, changes, shares or stores flat rows has the same outcome', () => {
+test('a command that reads, changes, shares or stores flat rows has the same outcome', async () => {
   const action = fc.constantFrom('change', 'store', 'share', 'nest');
   const holds = fc.property(fields, twist, action, (entries, twisted, what) =>
     expectSame((recordOf) => {
@@ -129,10 +129,10 @@ test('a command that reads, changes, shares or stores flat rows has the same out
       ];
     }),
   );
-  fc.assert(holds, RUNS);
+  await fc.assert(holds, RUNS);
 });
 
-test('the check of a state refuses, reports and separates the same flat rows', () => {
+test('the check of a state refuses, reports and separates the same flat rows', async () => {
   const limit = fc.constantFrom(undefined, 100, 20_000);
   const holds = fc.property(
     fields,
@@ -146,10 +146,10 @@ test('the check of a state refuses, reports and separates the same flat rows', (
         return [drain(checkRows(state, most)).value, walked(state)];
       }),
   );
-  fc.assert(holds, RUNS);
+  await fc.assert(holds, RUNS);
 });
 
-test('changes do the same from their bytes as from their list, also after a malformed list', () => {
+test('changes do the same from their bytes as from their list, also after a malformed list', async () => {
   const create = () => ({ map: new Map(), large: new LargeMap(), set: new Set(), list: [] });
   const holds = fc.property(fc.array(fc.tuple(text, fields), { minLength: 1 }), (rows) => {
     const command = ({ large, list, map, set }: Untyped) => {
@@ -169,10 +169,10 @@ test('changes do the same from their bytes as from their list, also after a malf
     });
     expect(new Set(results).size).toBe(1);
   });
-  fc.assert(holds, { numRuns: howMany(20, 500) });
+  await fc.assert(holds, { numRuns: howMany(20, 500) });
 });
 
-test('a checked state has the same slices, digest and sizes', () => {
+test('a checked state has the same slices, digest and sizes', async () => {
   const holds = fc.property(fc.array(fields), fc.boolean(), (all, isTable) => {
     const twice = { a: 1 };
     const rows = [...all.map(Object.fromEntries), [twice, twice], readOnlyView({ a: 1 })];
@@ -180,7 +180,7 @@ test('a checked state has the same slices, digest and sizes', () => {
     expect(walked(state, { isPlain: true, hasSeparateRows: true })).toEqual(walked(state));
     expect(walked([state, ...rows], { isPlain: true })).toEqual(walked([state, ...rows]));
   });
-  fc.assert(holds, RUNS);
+  await fc.assert(holds, RUNS);
 });
 
 test.each([
@@ -211,7 +211,7 @@ test('an object that a patch has given to two rows is still shared after a resto
   expect(restored.state.list[0]).toBe(restored.state.list[1]);
 });
 
-test('a query has one copy of each row of a Map, in any order of walks and lookups', () => {
+test('a query has one copy of each row of a Map, in any order of walks and lookups', async () => {
   const holds = fc.property(fc.array(fc.nat(9), { minLength: 12 }), (steps) => {
     const create = () => new Map([{ n: 0 }, undefined, { n: 0, in: [] }, { n: 0 }].entries());
     const query = (map: Untyped) => {
@@ -228,10 +228,10 @@ test('a query has one copy of each row of a Map, in any order of walks and looku
     expect(readOnly(state, query)).toEqual(query(create()));
     expect(state).toEqual(create());
   });
-  fc.assert(holds, RUNS);
+  await fc.assert(holds, RUNS);
 });
 
-test('decoding for apply skips only the inputs, and copies all bytes but the rows', () => {
+test('decoding for apply skips only the inputs, and copies all bytes but the rows', async () => {
   const value = fc
     .oneof(fc.jsonValue(), fc.uint8Array(), fc.date(), fc.array(fc.nat(), { minLength: 16 }))
     .filter((each) => !JSON.stringify(each).includes('__proto__'));
@@ -263,10 +263,10 @@ test('decoding for apply skips only the inputs, and copies all bytes but the row
     block.bytes.fill(9);
     expect(hexOf(encode(read))).toBe(hexOf(encode(entryOf(false, 9))));
   });
-  fc.assert(holds, { numRuns: howMany(10, 300) });
+  await fc.assert(holds, { numRuns: howMany(10, 300) });
 });
 
-test('a short text is decoded as the runtime decodes it', () => {
+test('a short text is decoded as the runtime decodes it', async () => {
   const holds = fc.property(
     fc.uint8Array({ minLength: 14, max: 135 }),
     fc.nat(16),
@@ -275,5 +275,5 @@ test('a short text is decoded as the runtime decodes it', () => {
       expect(utf8Text(bytes, 1, 1 + end)).toBe(bytes.toString('utf8', 1, 1 + end));
     },
   );
-  fc.assert(holds, RUNS);
+  await fc.assert(holds, RUNS);
 });

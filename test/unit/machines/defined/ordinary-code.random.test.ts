@@ -121,7 +121,7 @@ const call = fc.tuple(
 );
 const turns = fc.array(fc.array(call, { maxLength: 6 }), { minLength: 3, maxLength: 6 });
 
-test('ordinary code gives the results and the state that it gives on plain data', () => {
+test('ordinary code gives the results and the state that it gives on plain data', async () => {
   const property = fc.property(turns, (turns) => {
     const [plain, stored] = [create(), create()];
     for (const calls of turns) {
@@ -138,5 +138,5 @@ test('ordinary code gives the results and the state that it gives on plain data'
       expect(readOnly(stored, viewOf)).toEqual(viewOf(plain));
     }
   });
-  fc.assert(property, { numRuns: howMany(120, 20_000) });
+  await fc.assert(property, { numRuns: howMany(120, 20_000) });
 });

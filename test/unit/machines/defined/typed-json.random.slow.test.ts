@@ -23,14 +23,14 @@ const anything = fc.anything({
   maxDepth: 3,
 });
 
-test('a value comes back with the bytes that a snapshot would have', () => {
+test('a value comes back with the bytes that a snapshot would have', async () => {
   const comesBack = fc.property(anything, (value) => {
     const twice = { value, again: new Map([[{ key: value }, new Set([value])]]) };
     const back = readTypedInput(write(twice) as string, 'elsewhere');
     expect(bytesOf(back)).toBe(bytesOf(twice));
     expect(areEqual(back, twice)).toBe(true);
   });
-  fc.assert(comesBack, { numRuns: howMany(300, 20_000) });
+  await fc.assert(comesBack, { numRuns: howMany(300, 20_000) });
 });
 
 test('values are equal only if their texts are, whatever the order of fields', () => {

@@ -108,7 +108,7 @@ function tellSlowly(rule: AlertRule, steps: readonly Step[]): readonly string[] 
   return told.map(({ atMs, what }) => `${atMs} ${what}`);
 }
 
-test('an alert notifies exactly when its whole history requires it', () => {
+test('an alert notifies exactly when its whole history requires it', async () => {
   const ms = fc.constantFrom(0, 1, 5, 20, 60);
   const rules = fc.record({
     clear: fc.constantFrom(10, 50, 100),
@@ -132,7 +132,7 @@ test('an alert notifies exactly when its whole history requires it', () => {
   );
   const gaps = fc.array(fc.tuple(fc.integer({ min: 1, max: 12 }), reading), { maxLength: 60 });
   let alerts = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(rules, gaps, (more, gaps) => {
       let atMs = 0;
       const steps = gaps.map(([gapMs, reading]): Step => {

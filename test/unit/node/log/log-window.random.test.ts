@@ -104,14 +104,14 @@ describe('a window of the log', () => {
     expect(held(window, 1, 30)).toEqual([20, 21, 22, 23, 24]);
   });
 
-  it('behaves as an array does', () => {
+  it('behaves as an array does', async () => {
     const part = fc.double({ min: 0, max: 1, noNaN: true });
     const action = fc.oneof(
       fc.record({ type: fc.constant('append'), part }),
       fc.record({ type: fc.constantFrom('truncate', 'evict', 'settle'), part }),
     );
     const actions = fc.array(action, { maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 9 }), actions, (start, actions) => {
         const window = new LogWindow(start, { memoryWindowBytes: 1000 });
         let first = start;

@@ -337,8 +337,8 @@ describe('however a log is divided into batches', () => {
     expect(batched.sessions.table).toEqual(alone.sessions.table);
   };
 
-  it('the same comes of every entry, and the same table of sessions', () => {
-    fc.assert(
+  it('the same comes of every entry, and the same table of sessions', async () => {
+    await fc.assert(
       fc.property(logs, cut, (log, { advances, maxApplyBatch }) => {
         const [alone, batched] = [new Bench({ batches: false }), new Bench({ maxApplyBatch })];
         fill(alone, log);
@@ -359,7 +359,7 @@ describe('however a log is divided into batches', () => {
   it('the same comes of it when the machine answers later, now and then', async () => {
     const late = fc.array(fc.boolean(), { minLength: 1, maxLength: 8 });
     await fc.assert(
-      fc.asyncProperty(logs, cut, late, async (log, { maxApplyBatch }, lateness) => {
+      fc.property(logs, cut, late, async (log, { maxApplyBatch }, lateness) => {
         const [alone, batched] = [new Bench({ batches: false }), new Bench({ maxApplyBatch })];
         fill(alone, log);
         fill(batched, log);

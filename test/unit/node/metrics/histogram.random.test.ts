@@ -38,8 +38,8 @@ describe('a histogram', () => {
     }
   });
 
-  it('has bounds that are at most an eighth above their samples, and ascend', () => {
-    fc.assert(
+  it('has bounds that are at most an eighth above their samples, and ascend', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.double({ min: 0.01, max: 1e6, noNaN: true })), (samples) => {
         const sorted = [...samples].sort((a, b) => a - b);
         const snapshot = histogramOf(samples).snapshot();

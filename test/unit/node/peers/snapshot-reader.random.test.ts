@@ -75,7 +75,7 @@ describe('a reader of snapshots', () => {
   it('gives the bytes of each place, whatever was read before', async () => {
     const read = fc.tuple(fc.constantFrom('a', 'b'), fc.nat(110), fc.nat(20), fc.boolean());
     await fc.assert(
-      fc.asyncProperty(fc.array(read), fc.integer({ min: 1, max: 50 }), async (reads, length) => {
+      fc.property(fc.array(read), fc.integer({ min: 1, max: 50 }), async (reads, length) => {
         const store = createStore();
         store.pieceBytes = length;
         const reader = new SnapshotReader(store);

@@ -58,7 +58,7 @@ describe('the next batch', () => {
       fc.uniqueArray(fc.integer({ min: 0, max: 9 }).map(String), { minLength: 1, maxLength: 6 }),
       { minLength: 1, maxLength: 12 },
     );
-    const property = fc.asyncProperty(
+    const property = fc.property(
       transactions,
       fc.integer({ min: 1, max: 8 }),
       async (all, maxKeys) => {

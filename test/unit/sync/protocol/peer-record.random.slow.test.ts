@@ -13,7 +13,7 @@ const steps = fc.array(
   { minLength: 1, maxLength: 300 },
 );
 
-test('for each earlier revision a cursor is kept that is at most 4 times as far back', () => {
+test('for each earlier revision a cursor is kept that is at most 4 times as far back', async () => {
   const property = fc.property(steps, (sizes) => {
     let cursorHistory: CursorHistory = [];
     const all: number[] = [];
@@ -30,7 +30,7 @@ test('for each earlier revision a cursor is kept that is at most 4 times as far 
       }
     }
   });
-  fc.assert(property, { numRuns: howMany(50, 2000) });
+  await fc.assert(property, { numRuns: howMany(50, 2000) });
 });
 
 test('the last cursor of each epoch is kept', () => {

@@ -120,7 +120,7 @@ describe('a scan', () => {
     expect(scan(theirs, ours).largest).toBeLessThanOrEqual(11);
   });
 
-  test('sends each key that differs exactly once, whatever both sides have', () => {
+  test('sends each key that differs exactly once, whatever both sides have', async () => {
     const listed = fc.record({
       key: fc.integer({ min: 0, max: 60 }).map(name),
       edit: fc.constantFrom(1, 1, 1, 2),
@@ -144,6 +144,6 @@ describe('a scan', () => {
         expect(new Set(sent).size).toBe(sent.length);
       },
     );
-    fc.assert(property, { numRuns: howMany(300, 20_000) });
+    await fc.assert(property, { numRuns: howMany(300, 20_000) });
   });
 });

@@ -93,8 +93,8 @@ const change = fc.record({
   version: fc.option(fc.bigInt({ min: 0n, max: 9n }), { nil: undefined }),
 });
 
-it('a table of keys holds the same as a Map, also when many keys want the same slot', () => {
-  check(fc.array(change, { maxLength: 120 }), (changes) => {
+it('a table of keys holds the same as a Map, also when many keys want the same slot', async () => {
+  await check(fc.array(change, { maxLength: 120 }), (changes) => {
     const [table, map] = [new KeyTable(), new Map()];
     for (const { hash, version } of changes) {
       const before = map.get(hash);

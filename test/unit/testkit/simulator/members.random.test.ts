@@ -82,9 +82,9 @@ describe('a quorum', () => {
     expect(doOverlap(configOf('ade', 'abc'), configOf('ade'))).toBe(true);
   });
 
-  test('overlaps every one after whatever change the core makes', () => {
+  test('overlaps every one after whatever change the core makes', async () => {
     const ids = fc.uniqueArray(fc.constantFrom(...'abcdef'), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(ids, ids, (voters, targets) => {
         const config = createConfiguration({ voters });
         const remove = voters.filter((id) => !targets.includes(id));

@@ -6,9 +6,9 @@ import { Sandbox } from '../../../../src/testkit/simulator/member/sandbox.ts';
 import { EventHeap } from '../../../../src/testkit/simulator/world/event-heap.ts';
 
 describe('the heap', () => {
-  test('returns events by time, and those with the same time in the order of planning', () => {
+  test('returns events by time, and those with the same time in the order of planning', async () => {
     const times = fc.array(fc.integer({ min: 0, max: 20 }), { maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(times, (planned) => {
         const heap = new EventHeap<number>();
         for (const [place, atUs] of planned.entries()) heap.push(atUs, place);
