@@ -1,5 +1,5 @@
 // Each trap either works, on the leader and on a follower, or is refused and changes nothing.
-import { inspect } from 'node:util';
+import { inspect, types } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import { LargeMap } from 'coxswain';
 import { describe, expect, test } from 'vitest';
@@ -36,6 +36,17 @@ const textOf = (state) =>
 const sloppy = (body: string) => new Function('s', body) as Command;
 const foreign = (source: string) => runInNewContext(`(${source})`);
 const nested = (depth: number) => Array.from({ length: depth }).reduce((next) => ({ next }), 0);
+
+/** A plain state keeps the read-only views from a LargeMap, where a machine must store copies. */
+function withCopiesOfViews(value, seen = new Set()) {
+  if (typeof value !== 'object' || value === null || seen.has(value)) return value;
+  const inner = (part) => withCopiesOfViews(part, seen);
+  if (types.isProxy(value)) return inner(Array.isArray(value) ? [...value] : { ...value });
+  seen.add(value);
+  if (value instanceof Map) for (const [key, row] of value) value.set(key, inner(row));
+  else for (const key of Object.keys(value)) Reflect.set(value, key, inner(value[key]));
+  return value;
+}
 
 /** Records one command in a turn of its own. */
 function record(state, command: Command) {
@@ -211,7 +222,7 @@ describe('a command', () => {
     expect(result).toEqual(expected);
     expect(textOf(leader)).toBe(textOf(create()));
     if (recording !== undefined) applyRows(leader, recording.bytes);
-    expect(textOf(leader)).toBe(textOf(plain));
+    expect(textOf(leader)).toBe(textOf(withCopiesOfViews(plain)));
   });
 
   test.each(REFUSED.map(([command, text]) => [text, command] as const))(
@@ -377,9 +388,9 @@ describe('checkRows', () => {
     const fromMap = new LargeMap([['k', ['kept']]]).get('k');
     const users = new Map([1, 2].map((id) => [id, { at, roles: FROZEN }]));
     const state = { at, users, a: FROZEN, b: FROZEN, fromMap, deep: nested(500) };
-    const before = textOf(state);
+    const expected = textOf({ ...state, fromMap: ['kept'] });
     for (const _ of checkRows(state));
-    expect(textOf(state)).toBe(before);
+    expect(textOf(state)).toBe(expected);
     // A snapshot keeps objects shared, but not frozen.
     for (const _ of checkRows(structuredClone(state)));
     expect(new Set([state.at, ...[...users.values()].map((user) => user.at)]).size).toBe(3);
