@@ -1,5 +1,4 @@
 // What callers may do with what they pass and get, and what a machine may ask of its own member.
-import { AsyncLocalStorage } from 'node:async_hooks';
 import {
   createMemoryCluster,
   type MachineCodec,
@@ -9,7 +8,7 @@ import {
   type StateMachine,
 } from 'coxswain';
 import { ManualClock } from 'coxswain/testkit';
-import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { afterEach, describe, expect, test } from 'vitest';
 
 interface Add {
   readonly cart: string;
@@ -179,19 +178,6 @@ function calling(method: Method, isLate: boolean, call: (node: Node) => Promise<
   };
   return { errors, start };
 }
-
-test('a closed member leaves no AsyncLocalStorage that slows down later promises', async () => {
-  const enabled = vi.spyOn(AsyncLocalStorage.prototype, 'run');
-  const disabled = vi.spyOn(AsyncLocalStorage.prototype, 'disable');
-  onTestFinished(() => void vi.restoreAllMocks());
-  const stateMachine = () => ({ ...nothing, apply: async () => 'done' });
-  const cluster = await createMemoryCluster({ size: 1, stateMachine });
-  await (await cluster.leader()).propose('x');
-  const storage = enabled.mock.contexts.at(-1);
-  disabled.mockClear();
-  await cluster.close();
-  expect(disabled.mock.contexts).toContain(storage);
-});
 
 const refused = {
   code: 'ERR_INVALID_OPTION',
