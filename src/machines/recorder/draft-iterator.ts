@@ -3,9 +3,6 @@
 /** What the function of an iterator returns behind the last item. */
 export const END: unique symbol = Symbol('end');
 
-/** The parent of all built-in iterators, with helpers such as `map` where the runtime has them. */
-export const ITERATOR: object = Object.getPrototypeOf(Object.getPrototypeOf([].values()));
-
 export class DraftIterator<T> implements IterableIterator<T> {
   readonly #nextItem: () => T | typeof END;
 
@@ -24,7 +21,8 @@ export class DraftIterator<T> implements IterableIterator<T> {
     return this;
   }
 
+  // It gets the helpers of iterators, such as `map`.
   static {
-    Object.setPrototypeOf(DraftIterator.prototype, ITERATOR);
+    Object.setPrototypeOf(DraftIterator.prototype, Iterator.prototype);
   }
 }

@@ -4,7 +4,7 @@
 // would take most of the time of that walk, and waits until `get` is called.
 import { isObject } from '../../lib/check-arguments.ts';
 import { queryCopy } from './copy.ts';
-import { END, ITERATOR } from './draft-iterator.ts';
+import { END } from './draft-iterator.ts';
 import { KeyedDraft } from './keyed-drafts.ts';
 import type { StateAccess } from './state-access.ts';
 
@@ -86,6 +86,6 @@ class RowIterator<T> implements IterableIterator<T> {
   }
 
   static {
-    Object.setPrototypeOf(RowIterator.prototype, ITERATOR);
+    Object.setPrototypeOf(RowIterator.prototype, Iterator.prototype);
   }
 }

@@ -62,7 +62,8 @@ const OF_MAP: TableMethods = {
     return (this.has(key) ? this : this.set(key, value)).get(key);
   },
   getOrInsertComputed(key: unknown, compute: (key: unknown) => unknown) {
-    return (this.has(key) ? this : this.set(key, compute(key))).get(key);
+    // A Map turns the key -0 into 0 before its callback sees it.
+    return (this.has(key) ? this : this.set(key, compute(key === 0 ? 0 : key))).get(key);
   },
   [Symbol.iterator]() {
     return this.entries();
@@ -94,8 +95,8 @@ const OF_SET: TableMethods = {
 };
 
 const PROPERTIES = {
-  map: propertiesOf(Map.prototype, OF_MAP),
-  set: propertiesOf(Set.prototype, OF_SET),
+  map: propertiesOf(OF_MAP),
+  set: propertiesOf(OF_SET),
 };
 
 /** Creating a table takes as long as a small command, so the steps of one turn reuse theirs. */
@@ -143,11 +144,9 @@ function onCopy(...names: readonly string[]): TableMethods {
   return Object.fromEntries(names.map((name) => [name, methodOf(name)]));
 }
 
-/** Leaves out the newer methods that this runtime lacks. */
-function propertiesOf(native: object, own: TableMethods): readonly NamedProperty[] {
+function propertiesOf(own: TableMethods): readonly NamedProperty[] {
   const all = { ...COMMON, ...own };
-  const names = Reflect.ownKeys(all).filter((name) => name in native || name === inspect.custom);
-  const methods = names.map((name) => ({ name, property: { value: all[name] } }));
+  const methods = Reflect.ownKeys(all).map((name) => ({ name, property: { value: all[name] } }));
   return [{ name: 'size', property: { get: sizeOfTable } }, ...methods];
 }
 

@@ -49,10 +49,9 @@ export class IndexRange<V> implements MapRange<V> {
   #moved: Set<number> | undefined;
   #hasBegun = false;
 
-  // It gets the helpers of iterators, such as `map`, where the runtime has them.
+  // It gets the helpers of iterators, such as `map`.
   static {
-    const ofArrays: object = Object.getPrototypeOf([].values());
-    Object.setPrototypeOf(IndexRange.prototype, Object.getPrototypeOf(ofArrays));
+    Object.setPrototypeOf(IndexRange.prototype, Iterator.prototype);
   }
 
   /** Throws ERR_INVALID_OPTION. */
