@@ -45,7 +45,8 @@ let adopted: EntryStore | undefined;
 /**
  * A map from strings for the state of a defined machine, for up to millions of entries. It holds
  * its values as bytes outside the heap, and its snapshots and digests make no command wait. It has
- * the methods of `Map`, and iterates in the order of insertion.
+ * the methods of `Map` except `getOrInsert` and `getOrInsertComputed`, and iterates in the order of
+ * insertion.
  *
  * A value may be whatever `msgpackr` encodes. `set` stores a copy of it, and `get` returns a
  * read-only copy: changing that throws ERR_INVALID_OPTION, as does a key that is not a string.
@@ -56,7 +57,7 @@ let adopted: EntryStore | undefined;
  * const accounts = new LargeMap([['ann', { cents: 500n, tags: ['new'] }]]);
  * accounts.set('bob', { cents: 0n, tags: [] });
  * accounts.update('ann', (account) => account.tags.push('paid'));
- * console.log(accounts.get('ann')); // { cents: 500n, tags: [ 'new', 'paid' ] }
+ * console.log(accounts.get('ann')?.tags.join()); // new,paid
  * ```
  *
  * With `sorted` or `indexes`, `range` reads entries in order. An index is named after a field of
@@ -266,7 +267,8 @@ export class LargeMap<V, I extends DeclaredIndexes = never> implements Iterable<
    *
    * const users = new LargeMap<{ age: number }>([], { indexes: { age: 'age' } });
    * users.set('ann', { age: 41 }).set('bob', { age: 17 });
-   * console.log([...users.range({ index: 'age', gte: 18 })]); // [ [ 'ann', { age: 41 } ] ]
+   * const adults = users.range({ index: 'age', gte: 18 });
+   * for (const [name, { age }] of adults) console.log(name, age); // ann 41
    * ```
    *
    * The order is `false`, `true`, numbers, bigints, dates, strings. Strings compare as with `<`, in
@@ -392,7 +394,11 @@ function inspectMap(
 ): string {
   if (depth !== null && depth < 0) return options.stylize('[LargeMap]', 'special');
   const shown = new Map<string, unknown>();
-  for (const [key, value] of this) {
+  // Node.js would show each object of a read-only value as a proxy.
+  const store = LargeMap.storeOf(this);
+  const entries =
+    store && iterate(store, (place) => [keyAt(place), valueAt(place, false)] as const);
+  for (const [key, value] of entries ?? this) {
     if (shown.size >= (options.maxArrayLength ?? Number.POSITIVE_INFINITY)) break;
     shown.set(key, value);
   }
