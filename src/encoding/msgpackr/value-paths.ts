@@ -10,14 +10,20 @@ export function refusalText(root: string, steps: readonly string[], what: string
   return `${pathText(root, steps)} ${what}, which cannot be encoded`;
 }
 
-/** Says what an object of an unknown class is. Only from Node.js 22 on, iterators have a class. */
+/** Says what an object of an unknown class is. */
 export function instanceText(value: object, className: unknown): string {
   const prototype: object = Object.getPrototypeOf(value) ?? {};
-  // The iterator of a table in a transaction has `next` as its own property.
   const ownNext: unknown = Object.getOwnPropertyDescriptor(value, 'next')?.value;
   const hasNext = 'next' in prototype || typeof ownNext === 'function';
   if (hasNext && Symbol.iterator in prototype) return 'is an iterator';
   return `is an instance of ${typeof className === 'string' && className ? className : 'a class'}`;
+}
+
+/** Says what to use in place of a built-in class that looks as if it could be encoded. */
+export function remedyFor(value: object): string | undefined {
+  const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
+  if (tag.startsWith('Temporal.')) return `use its toString(), and read that text with ${tag}.from`;
+  return tag === 'Float16Array' ? 'use a Float32Array' : undefined;
 }
 
 export function pathText(root: string, steps: readonly string[]): string {

@@ -140,7 +140,8 @@ export function callOf(name: string, since: number, input: unknown, machine?: st
   } catch (error) {
     if (!(error instanceof UnsupportedValue)) throw error;
     const details = { outcome: 'not-applied', cause: error } as const;
-    const message = `${subjectOf(machine, name)}: ${error.message}`;
+    const remedy = error.remedy === undefined ? '' : `; ${error.remedy}`;
+    const message = `${subjectOf(machine, name)}: ${error.message}${remedy}`;
     throw new CoxswainError('ERR_COMMAND_ENCODING', message, details);
   }
 }

@@ -5,6 +5,7 @@ import {
   isDense,
   pathText,
   propertyStep,
+  remedyFor,
   shownKey,
   strayKeyOf,
 } from '../../encoding/msgpackr/index.ts';
@@ -93,8 +94,10 @@ class Copier {
         return this.#keep(value, copyBinary(value));
       case 'largeMap':
         throw new UncopiedPart(NESTED_LARGE_MAP);
-      default:
-        throw unencodable(instanceText(value, Object.getPrototypeOf(value)?.constructor?.name));
+      default: {
+        const what = instanceText(value, Object.getPrototypeOf(value)?.constructor?.name);
+        throw unencodable(what, remedyFor(value));
+      }
     }
   }
 
@@ -201,8 +204,8 @@ function copyBinary(value: object): object {
   return name === 'Buffer' ? Buffer.from(buffer) : new (Reflect.get(globalThis, name))(buffer);
 }
 
-function unencodable(what: string): UncopiedPart {
-  return new UncopiedPart(`${what}, which cannot be encoded; ${USE_PLAIN_DATA}`);
+function unencodable(what: string, remedy: string = USE_PLAIN_DATA): UncopiedPart {
+  return new UncopiedPart(`${what}, which cannot be encoded; ${remedy}`);
 }
 
 function within(error: unknown, step: string): unknown {

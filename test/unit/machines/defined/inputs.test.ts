@@ -104,3 +104,13 @@ test('an input that is no schema is refused by the definition', () => {
   expect(() => listOf({ seat: z.string() })).toThrow(/commands\.add: input.*Standard Schema/);
   expect(() => listOf(z.string().refine(async () => true)).call('add', '')).toThrow(/asynchronous/);
 });
+
+test('the refusal of a Temporal value in an input names the remedy', () => {
+  const Dates = defineMachine({ state: () => ({}), commands: { book(_, _input: unknown) {} } });
+  expect(() => Dates.call('book', { day: Temporal.PlainDate.from('2030-01-01') })).toThrow(
+    expect.objectContaining({
+      code: 'ERR_COMMAND_ENCODING',
+      message: expect.stringMatching(/input\.day .*toString\(\).*Temporal\.PlainDate\.from$/),
+    }),
+  );
+});

@@ -157,6 +157,50 @@ const WORKS: Record<string, Command> = {
     large.setSorted(true);
     return [...large.range({ index: 'cents' })].length;
   },
+  getOrInsert({ config, users }) {
+    users.getOrInsert('ann', {}).tags.push('known');
+    users.getOrInsert('cy', { tags: [] }).tags.push('added');
+    config.names.getOrInsert(2, []).push('two');
+  },
+  getOrInsertComputed({ users }) {
+    users.getOrInsertComputed('cy', (id) => ({ id, size: users.set('cy', 0).size })).size++;
+    return users.getOrInsertComputed('ann', () => expect.unreachable());
+  },
+  'the key -0 in getOrInsertComputed': (s) => s.users.getOrInsertComputed(-0, (id) => ({ id })),
+  'getOrInsert in an update'({ history }) {
+    history.set('all', new Map()).update('all', (all) => void all.getOrInsert(1, []).push(2));
+  },
+  'the methods that combine and compare Sets'(s) {
+    const names = ['union', 'intersection', 'difference', 'symmetricDifference'];
+    names.push('isSubsetOf', 'isSupersetOf', 'isDisjointFrom');
+    const other = new Set(['y', 'z', 'ann', 'a']);
+    const tables = [s.seen.add('y'), s.users, s.large];
+    const results = names.flatMap((name) => [
+      s.seen[name](other),
+      ...tables.map((table) => other[name](table)),
+    ]);
+    s.seen = s.seen.union(other);
+    return results;
+  },
+  'the helpers of iterators'({ large, list, seen, users }) {
+    for (const row of list.values().drop(1)) row.n++;
+    const bob = users.values().find(({ id }) => id === 'bob');
+    bob.tags.push('found');
+    const all = [users.keys(), seen.values(), large.values(), large.range({ index: 'mail' })];
+    return all.map((iterator) => iterator.take(1).toArray());
+  },
+  'Map.groupBy and Object.groupBy'(s) {
+    s.byLength = Map.groupBy(s.users.keys(), (id: string) => id.length);
+    s.byName = Object.groupBy(['__proto__', ...s.users.keys()], (id) => id);
+  },
+  'setFromHex and setFromBase64'({ config }) {
+    return [config.bytes.setFromHex('ff'), config.bytes.subarray(1).setFromBase64('7g==')];
+  },
+  'a write during disposal'({ large, users }) {
+    using stack = new DisposableStack();
+    stack.defer(() => users.delete('bob'));
+    return [stack.use(users.keys()).next(), stack.use(large.keys()).next()];
+  },
   'a row that is 500 levels deep': (s) => void s.list.push(nested(500)),
 };
 
@@ -201,6 +245,24 @@ const REFUSED: readonly (readonly [Command, string])[] = [
     (s) => Reflect.defineProperty(s.config, 'x', { value: 1 }),
     'state.config.x is a property that is not enumerable',
   ],
+  [
+    (s) => s.list.push({ at: Temporal.Now.instant() }),
+    'state.list[3].at is an instance of Instant, which cannot be encoded; use its toString(), ' +
+      'and read that text with Temporal.Instant.from',
+  ],
+  [
+    () => Temporal.Duration.from({ days: 1 }),
+    'result is an instance of Duration, which cannot be encoded; use its toString()',
+  ],
+  [
+    (s) => s.list.push(new Float16Array(1)),
+    'state.list[3] is an instance of Float16Array, which cannot be encoded; use a Float32Array',
+  ],
+  [(s) => s.users.keys().map(String), 'result is an iterator'],
+  [
+    (s) => Reflect.set(s, 'x', Map.groupBy(s.list, Boolean)),
+    'state.list[0] and state.x.get(true) hold the same object',
+  ],
   [(s) => s.list.push(nested(501)), 'is nested more than 500 levels deep; flatten it'],
   [sloppy('s.users.cy = {}'), 'state.users cannot have the property "cy"; use its methods'],
   [sloppy('s.large.cy = {}'), 'state.large cannot have the property "cy"'],
@@ -244,6 +306,9 @@ describe('a command', () => {
     [(s) => structuredClone(s.list), /cannot copy state\.list, .*\[\.\.\.array\]/],
     [(s) => structuredClone(s), /cannot copy state, .*Clone the rows/],
     [(s) => structuredClone(s.large.get('a')), /row of a LargeMap\. Copy that row with a spread/],
+    [(s) => s.users.getOrInsert('cy', {}).tags.push(1), /reading 'push'/],
+    [(s) => s.large.set('c', { at: Temporal.Now.instant() }), /at is an instance of Instant/],
+    [(s) => s.history.set('m', new Map()).get('m').getOrInsert(1, 1), /a read-only copy/],
     [(s) => Map.prototype.set.call(s.users, 'ann', 1), /method of its prototype/],
   ])('that throws changes nothing: %s', (command, pattern) => {
     const state = create();
@@ -321,17 +386,12 @@ describe('a command', () => {
     command(plain);
     expect(textOf(state)).toBe(textOf(plain));
   });
+});
 
-  test('has the newer methods of a Set and a Map, where the runtime has them', () => {
-    const names = ['union', 'intersection', 'difference', 'isSubsetOf', 'isDisjointFrom'];
-    const command = ({ seen, users }) => [
-      names.map((name) => seen.add('y')[name]?.(new Set(['y', 'z']))),
-      (new Set(['x', 'z']) as Untyped).intersection?.(seen),
-      users.getOrInsert?.('cy', 1),
-      users.keys().toArray?.(),
-    ];
-    expect(record(create(), command).result).toEqual(command(create()));
-  });
+test('console.log shows the rows of a LargeMap as plain data', () => {
+  const text = "LargeMap(1) { 'first' => { tags: [ 'old' ] } }";
+  expect(inspect(create().history)).toBe(text);
+  expect(record(create(), ({ history }) => inspect(history)).result).toBe(text);
 });
 
 describe('a query', () => {
@@ -339,6 +399,8 @@ describe('a query', () => {
     ['s.seen.add("y")', 'state.seen'],
     ['s.users.delete("ann")', 'state.users'],
     ['s.list.sort((one, other) => other.n - one.n)', 'state.list'],
+    ['s.users.getOrInsert("cy", 1)', 'state.users'],
+    ['s.users.getOrInsertComputed("cy", () => 1)', 'state.users'],
     ['s.list.shift()', 'state.list'],
     ['s.large.update("a", (row) => row.cents++)', 'state.large'],
     ['s.large.dropIndex("mail")', 'state.large'],
