@@ -198,3 +198,12 @@ test('a bound that may be right is accepted', () => {
   const extended = (page: RangeOptions<'endsAt'> & { label?: string }) => sessions.range(page);
   expectTypeOf([some, generic, forwarded, extended]).toBeArray();
 });
+
+test('the iterators of a LargeMap have their helpers', () => {
+  const bookings = new LargeMap<Booking>([], { sorted: true });
+  expectTypeOf(bookings.keys().toArray()).toEqualTypeOf<string[]>();
+  expectTypeOf(bookings.values().find(({ show }) => show > 1)).toEqualTypeOf<Booking | undefined>();
+  expectTypeOf(bookings.entries().toArray()).toEqualTypeOf<[string, Booking][]>();
+  expectTypeOf(bookings.range().take(1).toArray()).toEqualTypeOf<[string, Booking][]>();
+  expectTypeOf(bookings).toExtend<ReadonlyMap<string, Booking>>();
+});

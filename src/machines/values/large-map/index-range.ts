@@ -17,7 +17,7 @@ import { compareBytes, SEQUENCE_BYTES } from './sort-key.ts';
  *
  * @category Defined machines
  */
-export interface MapRange<V> extends IterableIterator<[string, V]> {
+export interface MapRange<V> extends IteratorObject<[string, V], undefined> {
   /**
    * The place after the last entry that was read, for the option `cursor`; or undefined if no entry
    * follows. Throws ERR_INVALID_OPTION before the iteration has begun.
@@ -25,7 +25,7 @@ export interface MapRange<V> extends IterableIterator<[string, V]> {
   readonly cursor: string | undefined;
 }
 
-export class IndexRange<V> implements MapRange<V> {
+export class IndexRange<V> extends Iterator<[string, V], undefined> implements MapRange<V> {
   readonly #store: EntryStore;
   readonly #index: MapIndex;
   readonly #read: (place: EntryPlace) => [string, V];
@@ -49,17 +49,13 @@ export class IndexRange<V> implements MapRange<V> {
   #moved: Set<number> | undefined;
   #hasBegun = false;
 
-  // It gets the helpers of iterators, such as `map`.
-  static {
-    Object.setPrototypeOf(IndexRange.prototype, Iterator.prototype);
-  }
-
   /** Throws ERR_INVALID_OPTION. */
   constructor(
     store: EntryStore,
     options: RangeOptionsWithNulls,
     read: (place: EntryPlace) => [string, V],
   ) {
+    super();
     checkRange(options);
     this.#store = store;
     this.#index = indexOf(store, options.index ?? null);
@@ -93,10 +89,6 @@ export class IndexRange<V> implements MapRange<V> {
     for (let at = from.leaf; at < to.leaf; at++) count += (tree.leaves[at] as RecordLeaf).count;
     if (count <= 0) refuseMistypedBounds(this.#index, this.#options);
     return Math.min(Math.max(count, 0), this.#left);
-  }
-
-  [Symbol.iterator](): this {
-    return this;
   }
 
   next(): IteratorResult<[string, V], undefined> {

@@ -233,21 +233,21 @@ export class LargeMap<V, I extends DeclaredIndexes = never> implements Iterable<
   }
 
   /** Iterates over the keys. It decodes no value. */
-  keys(): IterableIterator<string> {
+  keys(): MapIterator<string> {
     return iterate(this.#store, keyAt);
   }
 
   /** Iterates over read-only copies of the values. */
-  values(): IterableIterator<V> {
+  values(): MapIterator<V> {
     return iterate(this.#store, (place) => valueAt(place) as V);
   }
 
   /** Iterates over the keys with read-only copies of their values. */
-  entries(): IterableIterator<[string, V]> {
+  entries(): MapIterator<[string, V]> {
     return iterate(this.#store, entryAt<V>);
   }
 
-  [Symbol.iterator](): IterableIterator<[string, V]> {
+  [Symbol.iterator](): MapIterator<[string, V]> {
     return this.entries();
   }
 
@@ -409,7 +409,7 @@ function inspectMap(
   return text.replace(/\s*\}$/, `${separator}... ${more} more$&`);
 }
 
-function iterate<T>(store: EntryStore, read: (place: EntryPlace) => T): IterableIterator<T> {
+function iterate<T>(store: EntryStore, read: (place: EntryPlace) => T): MapIterator<T> {
   function* walk(): Generator<T, undefined> {
     for (let place = store.from(0); place !== undefined;) {
       const sequence = place.page.sequenceAt(place.slot);
