@@ -8,26 +8,19 @@
 import { AsyncResource } from 'node:async_hooks';
 
 const EMPTY = new AsyncResource('coxswain', { triggerAsyncId: 0, requireManualDestroy: true });
-const SLOTS = Object.getOwnPropertySymbols(EMPTY);
 
 // This module may be imported inside a request, and no public API leaves all contexts. Node.js
-// keeps what a resource has inherited under these symbols. Bun and Deno keep it in private fields.
-for (const slot of SLOTS) {
-  const isContext = slot.description === 'kResourceStore' || slot.description === 'context_frame';
-  if (isContext) Reflect.set(EMPTY, slot, undefined);
+// keeps what a resource has inherited under this symbol. Bun and Deno keep it in private fields.
+for (const slot of Object.getOwnPropertySymbols(EMPTY)) {
+  if (slot.description === 'context_frame') Reflect.set(EMPTY, slot, undefined);
 }
 
 export function inEmptyContext<A extends unknown[], R>(run: (...args: A) => R, ...args: A): R {
-  return forOneCall(EMPTY).runInAsyncScope(run, undefined, ...args);
+  return EMPTY.runInAsyncScope(run, undefined, ...args);
 }
 
 /** Returns a function that always calls `run` in the present context. */
 export function bindContext<A extends unknown[], R>(run: (...args: A) => R): (...args: A) => R {
   const resource = new AsyncResource('coxswain');
-  return (...args) => forOneCall(resource).runInAsyncScope(run, undefined, ...args);
-}
-
-/** Before Node.js 24, `enterWith` writes to the resource, and later calls must not see that. */
-function forOneCall(resource: AsyncResource): AsyncResource {
-  return SLOTS.length === 0 ? resource : Object.create(resource);
+  return (...args) => resource.runInAsyncScope(run, undefined, ...args);
 }

@@ -1,7 +1,6 @@
 // Runs before each test file.
 import * as fc from 'fast-check';
-import { afterAll, beforeEach } from 'vitest';
-import { trackAsyncContexts } from '../../tools/sim/swarm/world/leftovers.ts';
+import { beforeEach } from 'vitest';
 import { TEST_SEED } from './seed.ts';
 
 // By default, fast-check takes its seed from the time of day.
@@ -19,10 +18,6 @@ if (!process.env['SHOW_LOG'] && !Object.hasOwn(process.stderr, 'dropsLog')) {
     write: (...args: Parameters<typeof write>) => isLog(args[0]) || write(...args),
   });
 }
-
-// Work that a test leaves hanging keeps its AsyncLocalStorage enabled. Before Node.js 24, each such
-// storage slows down every promise of the later test files in this process.
-afterAll(trackAsyncContexts());
 
 if (process.env['TEST_SEED'] !== undefined) {
   beforeEach(({ onTestFailed }) => {

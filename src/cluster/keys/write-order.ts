@@ -35,9 +35,7 @@ export class WriteOrder {
   readonly #clock: Clock;
   readonly #closing: AbortSignal | undefined;
   readonly #orders: Orders = new Map();
-  /** On Node.js 20 and 22 it slows down every promise, so it is on only while a check runs. */
   readonly #callingCheck = new AsyncLocalStorage<Check>();
-  #runningChecks = 0;
 
   constructor(clock: Clock, closing: AbortSignal | undefined) {
     this.#closing = closing;
@@ -56,9 +54,7 @@ export class WriteOrder {
     const check: Check = { orders: new Map(), outer, hasEnded: false };
     const end = () => {
       check.hasEnded = true;
-      if (--this.#runningChecks === 0) this.#callingCheck.disable();
     };
-    this.#runningChecks++;
     let checked: MaybeAsync<T> | undefined;
     try {
       checked = this.#callingCheck.run(check, run);

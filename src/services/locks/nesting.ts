@@ -11,12 +11,8 @@ interface LockScope {
   tenure: Tenure | undefined;
 }
 
-/**
- * One storage serves all `Locks`, since modules may each create their own. On Node.js 20 and 22 it
- * slows down every promise in the process a little, so it is enabled only while work runs.
- */
+/** One storage serves all `Locks`, since modules may each create their own. */
 const STORAGE = new AsyncLocalStorage<readonly LockScope[]>();
-const RUNNING = new Set<LockScope>();
 
 export async function runWithin<T>(
   owner: object,
@@ -25,13 +21,10 @@ export async function runWithin<T>(
 ): Promise<T> {
   const scope: LockScope = { owner, tenure };
   const outer = (STORAGE.getStore() ?? []).filter((each) => each.tenure !== undefined);
-  RUNNING.add(scope);
   try {
     return await STORAGE.run([...outer, scope], work);
   } finally {
     scope.tenure = undefined;
-    RUNNING.delete(scope);
-    if (RUNNING.size === 0) STORAGE.disable();
   }
 }
 

@@ -1,4 +1,4 @@
-// This depends on how each version of Node.js stores a context, so it also runs on Node.js 24.
+// This depends on where Node.js stores a context, which is not a public API.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { expect, test } from 'vitest';
 
