@@ -15,9 +15,8 @@ function offsetIn(text: string): number {
   return sign === '-' ? -ms : ms;
 }
 
-/** Throws a RangeError for an unknown zone. In Node.js 20, `Intl` takes no offset as a zone. */
+/** Throws a RangeError for an unknown zone. */
 function offsetsOf(timeZone: string): OffsetAt {
-  if (/^[+-][01]\d:[0-5]\d$/.test(timeZone)) return () => offsetIn(timeZone);
   const format = new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' });
   return (instantMs) => offsetIn(format.format(instantMs).split(' ').at(-1) ?? '');
 }

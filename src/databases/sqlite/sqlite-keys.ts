@@ -51,9 +51,7 @@ export function textOf(field: SqliteField, value: ExactValue): ColumnValue {
 }
 
 export function parameterFor(value: ExactValue | undefined): string {
-  if (value instanceof RawText) return 'cast(? as text)';
-  // `node:sqlite` in Node.js 22 binds some empty buffers as NULL.
-  return value instanceof Uint8Array && value.length === 0 ? "coalesce(?, x'')" : '?';
+  return value instanceof RawText ? 'cast(? as text)' : '?';
 }
 
 export function boundValue(value: ExactValue): SqliteValue {
