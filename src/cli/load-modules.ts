@@ -22,9 +22,7 @@ const SYNC_PARTS = ['resolver', 'detector', 'strategies'] as const;
 const DEFINED = withMethods('create', 'on');
 const EXAMPLE = 'export const machines = { bank: Bank, total: () => new Total() }';
 const TYPESCRIPT = /\.[cm]?tsx?$/;
-const NO_TYPESCRIPT =
-  'Compile it to JavaScript, or use a loader such as NODE_OPTIONS="--import tsx". Node.js strips ' +
-  'types by itself from 22.18 on';
+const COMPILE = 'Compile it to JavaScript, or use a loader such as NODE_OPTIONS="--import tsx"';
 
 /** Rejects with `CommandUsageError`. */
 export async function loadMachines(file: string): Promise<LoadedMachines> {
@@ -90,11 +88,8 @@ function explain(error: unknown, path: string): string {
   const { code = '', message, name, stack = '' } = error as NodeJS.ErrnoException;
   const [text] = message.split('\n', 1);
   const isUnknownType = code === 'ERR_UNKNOWN_FILE_EXTENSION' && /"\.[cm]?tsx?"/.test(message);
-  if (isUnknownType)
-    return `Node.js ${process.versions.node} cannot run TypeScript. ${NO_TYPESCRIPT}`;
-  if (TYPESCRIPT.test(path) && /^ERR_UNSUPPORTED_.*TYPE/.test(code)) {
-    return `${text}. Compile it to JavaScript`;
-  }
+  const isUnsupported = TYPESCRIPT.test(path) && /^ERR_UNSUPPORTED_.*TYPE/.test(code);
+  if (isUnknownType || isUnsupported) return `${text}. ${COMPILE}`;
   // A syntax error in CommonJS has its place in the first line of the stack.
   const place = stack
     .split('\n')
