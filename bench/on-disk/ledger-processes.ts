@@ -8,7 +8,7 @@ import type { Member } from 'coxswain';
 import { nextMessage } from '../processes/next-message.ts';
 import type { LedgerOrder, LedgerReport, LedgerSetup } from './member.ts';
 
-/** The young generation of Node.js 24 would otherwise be as large as the old one. */
+/** The young generation would otherwise be almost as large as the old one. */
 export const HEAP_FLAGS = ['--max-old-space-size=128', '--max-semi-space-size=16'];
 
 export interface FolderBytes {

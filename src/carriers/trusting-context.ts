@@ -13,7 +13,7 @@ export function trustingContext(ca: NonNullable<HttpCarrierOptions['ca']>): Secu
   return secure;
 }
 
-/** Node.js 20 drops these from a context that is extended. */
+/** Node.js and Bun have these in a default context, but Deno does not. */
 function extraAuthorities(): readonly Buffer[] {
   const path = process.env['NODE_EXTRA_CA_CERTS'];
   try {

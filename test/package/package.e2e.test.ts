@@ -425,7 +425,7 @@ describe('the start of a member', () => {
     );
   });
 
-  it('has no import of node:http, which would load undici in Node.js 24', () => {
+  it('has no import of node:http, which would load undici', () => {
     const files = listPacked(/^dist\/.*\.js$/);
     expect(files.filter((path) => /^import .*"node:http";/m.test(readPacked(path)))).toEqual([]);
   });

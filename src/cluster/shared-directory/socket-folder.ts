@@ -31,7 +31,7 @@ import { invalidArgument, messageOf } from '../../lib/error-helpers.ts';
 const SUBFOLDER = 'processes';
 const HOLDER = 'holder';
 const SOCKET_NAME = /^(\d+)-(\d+)-[\da-f]+$/;
-/** macOS allows 103 bytes, and Linux 107. Node.js 20 cuts a longer path short without an error. */
+/** macOS allows 103 bytes, and Linux 107. */
 const MAX_PATH_BYTES = 103;
 const MAX_NAME_BYTES = 30;
 

@@ -5,8 +5,9 @@ import { CALLS_PROTOCOL, DIRECT_CONNECTION } from '../protocol/index.ts';
 
 /**
  * Once a server listens for `upgrade`, Node.js passes that listener every request that asks for any
- * protocol. Java's HttpClient and `curl --http2` ask for h2c, and expect an ordinary response. This
- * class stands in for the option `shouldUpgradeCallback`, which Node.js 20 lacks.
+ * protocol. Java's HttpClient and `curl --http2` ask for h2c, and expect an ordinary response. The
+ * option `shouldUpgradeCallback` could sort those out too, but this class also tells a handler that
+ * its server accepts upgrades.
  *
  * @internal
  */
@@ -22,7 +23,7 @@ export class UpgradableRequest extends nodeHttp.IncomingMessage {
     if (this.asksForUpgrade !== true) return false;
     if (this.method === 'CONNECT') return true;
     const { 'content-length': length, 'transfer-encoding': encoding, upgrade } = this.headers;
-    // For an upgrade with a body, Node.js 26 wraps the socket in a stream with errors of its own.
+    // For an upgrade with a body, Node.js wraps the socket in a stream with errors of its own.
     if (length !== undefined || encoding !== undefined) return false;
     return upgrade === CALLS_PROTOCOL && this.url === '/v1/calls' && !isForwarded(this);
   }

@@ -4,7 +4,7 @@ import { type Rule, wholeNumber } from '../../lib/check-arguments.ts';
 import type { Footprint } from '../state/footprint.ts';
 
 const MIB = 1024 * 1024;
-/** V8's `heap_size_limit` includes the young generation: 48 MiB on Node.js 20, 192 MiB on 24. */
+/** V8's `heap_size_limit` includes the young generation. This is twice its usual 96 MiB. */
 const MAX_YOUNG_BYTES = 192 * MIB;
 const OLD_SPACE_FLAG = /--max[-_]old[-_]space[-_]size=(\d+)/g;
 

@@ -1,8 +1,8 @@
 // Passes a caller's signal on to work that goes on after its return, like the body of a `fetch`.
 //
 // The caller's signal may live as long as the process, so the link must end when the work drops its
-// own signal. `AbortSignal.any` alone would not do: in Node.js 20, a source keeps an entry for each
-// call for ever.
+// own signal. `AbortSignal.any` alone would not do: a source keeps each signal that follows it
+// alive for as long as that signal has a listener.
 import type { Cancel } from '../../contracts/index.ts';
 import { whenAborted } from '../../host/index.ts';
 

@@ -68,7 +68,7 @@ function describe(error: unknown, call: string | undefined): string {
   const { actual, expected, operator } = Object(error);
   const message = messageOf(error);
   if (operator !== 'deepStrictEqual') return call ? `${call} has failed: ${message}` : message;
-  // Later versions of Node.js append a diff.
+  // Node.js appends a diff.
   return `${message.split('\n', 1)[0]}: expected ${shown(expected, 3)}, got ${shown(actual, 3)}`;
 }
 
