@@ -38,10 +38,7 @@ export async function handleFetch(
   };
   const { method, signal: gone } = request;
   const period = periodNow();
-  let end = (): void => undefined;
-  const ended = new Promise<void>((resolve) => {
-    end = resolve;
-  });
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>();
   const response = await respond({ ...target, method, header, read, gone, ended });
   end();
   if (periodNow() === period) return responseOf(response);

@@ -23,12 +23,7 @@ export function readerMetrics(
 ): MetricSource & Readings {
   return {
     collect: () => {
-      const byNamespace = new Map<string, ReaderStats[]>();
-      for (const reader of readers()) {
-        const group = byNamespace.get(reader.namespace) ?? [];
-        group.push(reader);
-        byNamespace.set(reader.namespace, group);
-      }
+      const byNamespace = Map.groupBy(readers(), ({ namespace }) => namespace);
       const labels = memberLabels(node);
       const parts = [...byNamespace].map(([namespace, group]) => {
         return { of: namespace, labels: { ...labels, namespace }, values: totalsOf(group) };

@@ -1,6 +1,5 @@
 // Runs the tests that have caught bugs once more, without the bugs. Loading the sources takes far
 // longer than most tests, so all those of a layer share one run.
-import { groupBy } from '../processes/group-by.ts';
 import { LONG_FILE, runTests, type Verdict } from './layers.ts';
 import type { Mutant } from './mutant.ts';
 
@@ -16,7 +15,7 @@ export async function findUnconfirmed(
 ): Promise<readonly Mutant[]> {
   const waiting = [...hits].flatMap(([mutant, hit]) => (canWait(hit) ? { mutant, ...hit } : []));
   const unconfirmed: Mutant[] = [];
-  for (let open of groupBy(waiting, ({ layer }) => layer).values()) {
+  for (let open of Map.groupBy(waiting, ({ layer }) => layer).values()) {
     for (let [first] = open; first !== undefined; [first] = open) {
       const files = [...new Set(open.flatMap(({ file }) => file ?? []))];
       const tests = open.flatMap(({ test }) => test ?? []);

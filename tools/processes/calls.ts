@@ -1,5 +1,4 @@
 // How a load records its calls, and how a judge reads them. It uses nothing from src.
-import { groupBy } from './group-by.ts';
 import type { Stamped } from './journal.ts';
 
 export type Outcome = 'confirmed' | 'not-applied' | 'unknown';
@@ -93,7 +92,7 @@ export function printCalls<One extends Ended<{ readonly kind: string }>>(
   calls: readonly One[],
   more?: (ofKind: readonly One[]) => object,
 ): void {
-  const rows = [...groupBy(calls, ({ kind }) => kind)].map(([kind, own]) => {
+  const rows = [...Map.groupBy(calls, ({ kind }) => kind)].map(([kind, own]) => {
     const row = { confirmed: 0, 'not-applied': 0, unknown: 0, ...more?.(own) };
     for (const { outcome } of own) row[outcome]++;
     return [kind, row];

@@ -1,6 +1,5 @@
 // Turns the table of simulators into the runs of `--smoke` and `--nightly`.
 import type { CatchingSeed } from '../mutants/catching-seeds.ts';
-import { groupBy } from '../processes/group-by.ts';
 import { SHARES } from '../share/shares.ts';
 import { SIMULATORS } from './simulators.ts';
 
@@ -21,7 +20,7 @@ export function smokeRuns(catching: readonly CatchingSeed[], share?: number): re
       ({ profile, seed, simulator }) =>
         simulator === name && (profile !== undefined || seed < from || seed >= until),
     );
-    const byProfile = groupBy(further, ({ profile = '' }) => profile);
+    const byProfile = Map.groupBy(further, ({ profile = '' }) => profile);
     const runs = Array.from(byProfile, ([profile, group]): Run => {
       const seeds = [...new Set(group.map(({ seed }) => seed))].sort((one, other) => one - other);
       return [name, '--only', seeds.join(), ...(profile === '' ? [] : ['--profile', profile])];

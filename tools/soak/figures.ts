@@ -1,6 +1,5 @@
 // Prints what a soak test has done, and how its resources have developed.
 import { printCalls } from '../processes/calls.ts';
-import { groupBy } from '../processes/group-by.ts';
 import { formatAmount, type Growth, LEAST_MINUTES, MAY_RISE } from './growth.ts';
 import type { History } from './history.ts';
 import { linesOf } from './journal.ts';
@@ -9,7 +8,7 @@ import { fencedAfterPause } from './judge.ts';
 export function printCounts(history: History): void {
   const { calls, events, journal } = history;
   printCalls(calls, (own) => ({ applied: own.flatMap(({ appliedAt }) => appliedAt).length }));
-  const faults = groupBy(linesOf(journal, 'fault'), ({ action }) => action);
+  const faults = Map.groupBy(linesOf(journal, 'fault'), ({ action }) => action);
   const struck = [...faults].map(([action, { length }]) => `${length} ${action}`);
   const fired = events.filter(({ kind }) => kind === 'fire').length;
   const cancelled = events.filter((event) => event.cancelled !== undefined).length;

@@ -3,7 +3,6 @@
 // Single samples say little: a snapshot, an election or a backlog raises them for a while. A leak
 // raises their floor. So the run after its warm-up is cut into three windows, and the floor of the
 // last is compared with that of the first.
-import { groupBy } from '../processes/group-by.ts';
 import { type JournalLine, linesOf, type Measure } from './journal.ts';
 
 const MINUTE_MS = 60_000;
@@ -67,7 +66,7 @@ export function judgeGrowth(journal: readonly JournalLine[]): Growth | undefined
     const measured = Object.entries(measures) as [Measure, number][];
     return measured.map(([measure, value]) => ({ of, measure, value, window }));
   });
-  const series = groupBy(points, ({ measure, of }) => `${of} ${measure}`);
+  const series = Map.groupBy(points, ({ measure, of }) => `${of} ${measure}`);
   const trends = [...series.values()].map((own) => {
     const { measure, of } = own[0] as (typeof points)[number];
     const valuesIn = (window: number) =>

@@ -1,7 +1,6 @@
 // Puts the journals of a soak test together: every call with its outcome, every transaction on the
 // keys, every event and every payment. It uses nothing from src.
 import { type Ended, endedCalls } from '../processes/calls.ts';
-import { groupBy } from '../processes/group-by.ts';
 import {
   type CallDetails,
   type JournalLine,
@@ -49,7 +48,7 @@ export function readHistory(journal: readonly JournalLine[]): History {
   const paid = statements.flatMap(({ ledger }) => ledger.payments);
   const payments = distinct(paid, ({ number }) => number);
   const ofLedger = payments.map(({ id, number }) => ({ id, at: number }));
-  const applied = groupBy([...ofKeys, ...ofMachine, ...ofLedger], ({ id }) => id);
+  const applied = Map.groupBy([...ofKeys, ...ofMachine, ...ofLedger], ({ id }) => id);
   const calls = endedCalls<CallDetails>(journal).map((call) => {
     const appliedAt = applied.get(call.id)?.map(({ at }) => at) ?? [];
     applied.delete(call.id);

@@ -1,7 +1,6 @@
 // Checks the transactional machine of a soak test. It repeats the payments of the history on
 // balances of its own, and compares them with all that callers and readers were told.
 import { isDeepStrictEqual } from 'node:util';
-import { groupBy } from '../processes/group-by.ts';
 import type { History } from './history.ts';
 import { linesOf } from './journal.ts';
 
@@ -20,7 +19,7 @@ export function* judgePayments({ calls, journal, payments }: History): Generator
   const confirmed = calls.filter(
     ({ kind, outcome }) => kind === 'burst' && outcome === 'confirmed',
   );
-  for (const own of groupBy(confirmed, ({ process }) => process).values()) {
+  for (const own of Map.groupBy(confirmed, ({ process }) => process).values()) {
     for (const [at, { appliedAt, id }] of own.entries()) {
       const before = own[at - 1];
       if (before !== undefined && (appliedAt[0] ?? Infinity) < (before.appliedAt[0] ?? 0)) {

@@ -1,7 +1,6 @@
 // Checks the history of a soak test against what the guides promise. It uses nothing from src.
 import { isDeepStrictEqual } from 'node:util';
 import { fitsOutcome } from '../processes/calls.ts';
-import { groupBy } from '../processes/group-by.ts';
 import { byKey, type EndedCall, type History, keysAt, revisionOf } from './history.ts';
 import { CALL_KINDS, linesOf } from './journal.ts';
 import { judgePayments, judgeStatements } from './judge-ledger.ts';
@@ -58,7 +57,7 @@ function* judgeRun({ journal }: History): Generator<string> {
 
 /** The other rules count in the history, so they need all of it. */
 function* judgeCompleteness({ events, writes }: History): Generator<string> {
-  for (const [key, versions] of groupBy(writes.flat(), (version) => version.key)) {
+  for (const [key, versions] of Map.groupBy(writes.flat(), (version) => version.key)) {
     const gap = versions.findIndex(({ version }, at) => version !== at + 1);
     if (gap >= 0) yield `the history of ${key} lacks version ${gap + 1}`;
   }
@@ -94,7 +93,7 @@ function* judgeBalances({ journal, writes }: History): Generator<string> {
 
 function* judgeTimers({ events }: History): Generator<string> {
   const ends = events.filter(({ cancelled, kind }) => kind === 'fire' || cancelled !== undefined);
-  const endsByTimer = groupBy(ends, ({ cancelled, id }) => cancelled ?? id);
+  const endsByTimer = Map.groupBy(ends, ({ cancelled, id }) => cancelled ?? id);
   for (const { delayMs = 0, id, kind, timeMs } of events) {
     if (kind !== 'set-timer') continue;
     const own = endsByTimer.get(id) ?? [];
@@ -115,7 +114,7 @@ function* judgeMessages({ events, journal }: History): Generator<string> {
     linesOf(journal, 'handled').map(({ id, receipt }) => `${id} ${receipt}`),
   );
   const ofMessages = events.filter(({ kind }) => kind === 'send' || kind === 'delivered');
-  for (const [id, own] of groupBy(ofMessages, (event) => event.id)) {
+  for (const [id, own] of Map.groupBy(ofMessages, (event) => event.id)) {
     const kinds = own.map(({ kind }) => kind).join(', ');
     if (kinds !== 'send, delivered') yield `message ${id} has the events ${kinds}`;
     else if (!receipts.has(`${id} ${own[1]?.receipt}`)) {
@@ -160,7 +159,7 @@ function* judgeFencing(history: History): Generator<string> {
 
 function* judgeJob({ writes }: History): Generator<string> {
   const dueTimes = writes.flat().flatMap(({ value }) => value.dueMs ?? []);
-  for (const [dueMs, { length }] of groupBy(dueTimes, String)) {
+  for (const [dueMs, { length }] of Map.groupBy(dueTimes, String)) {
     if (length > 1) yield `the run that was due at ${dueMs} was recorded ${length} times`;
   }
 }
@@ -168,7 +167,7 @@ function* judgeJob({ writes }: History): Generator<string> {
 /** Each watch delivers a part of the history without a gap, up to its end if the process lives. */
 function* judgeWatches({ journal, writes }: History): Generator<string> {
   const survivors = new Set(linesOf(journal, 'state').map(({ process }) => process));
-  const watches = groupBy(linesOf(journal, 'watched'), ({ process }) => process);
+  const watches = Map.groupBy(linesOf(journal, 'watched'), ({ process }) => process);
   for (const process of new Set([...watches.keys(), ...survivors])) {
     const own = watches.get(process)?.map(({ versions }) => versions) ?? [];
     const first = writes.findIndex((one) => revisionOf(one) >= revisionOf(own[0] ?? []));
@@ -182,7 +181,7 @@ function* judgeWatches({ journal, writes }: History): Generator<string> {
 }
 
 function* judgeLiveQueries({ events, journal }: History): Generator<string> {
-  const results = groupBy(linesOf(journal, 'events'), ({ process }) => process);
+  const results = Map.groupBy(linesOf(journal, 'events'), ({ process }) => process);
   const byNumber = new Map(events.map((event) => [event.number, event]));
   for (const [process, own] of results) {
     const back = own.find(({ count }, at) => count < (own[at - 1]?.count ?? 0));

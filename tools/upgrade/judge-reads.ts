@@ -1,12 +1,11 @@
 // Looks for stale reads. The ledger only grows, so no call may see it shorter than a call that had
 // ended before, in any process of that site.
-import { groupBy } from '../processes/group-by.ts';
 import type { Stamped } from '../processes/journal.ts';
 import type { JournalLine, Sighting } from './journal.ts';
 
 export function judgeReads(journal: readonly JournalLine[]): readonly string[] {
   const sightings = journal.filter((line) => line.type === 'sighting');
-  const stale = [...groupBy(sightings, ({ site }) => site).values()].flatMap(staleAmong);
+  const stale = [...Map.groupBy(sightings, ({ site }) => site).values()].flatMap(staleAmong);
   return leasedReads(journal) > 0 ? stale : [...stale, 'no read was answered by a read lease'];
 }
 

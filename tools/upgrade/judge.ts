@@ -2,7 +2,6 @@
 // src.
 import { isDeepStrictEqual } from 'node:util';
 import { type Ended, endedCalls, fitsOutcome } from '../processes/calls.ts';
-import { groupBy } from '../processes/group-by.ts';
 import {
   type CallDetails,
   COUNTER,
@@ -38,7 +37,7 @@ export function judgeStages(journal: readonly JournalLine[]): readonly string[] 
     if (stage.type !== 'stage') return [];
     const own = calls.filter((call) => call.stage === stage.name);
     if (own.length === 0) return [`${stage.name}: no call was made`];
-    const groups = groupBy(own, ({ kind, process }) => `${kind} of ${process}`);
+    const groups = Map.groupBy(own, ({ kind, process }) => `${kind} of ${process}`);
     return [...groups].flatMap(([name, group]) => {
       const finding = judgeGroup(stage, group);
       return finding === undefined ? [] : [`${stage.name}: ${name} ${finding}`];
@@ -105,7 +104,7 @@ function* judgeIds(
   calls: readonly EndedCall[],
   ids: readonly string[],
 ): Generator<string> {
-  const unexplained = groupBy(ids, (id) => id);
+  const unexplained = Map.groupBy(ids, (id) => id);
   for (const { id, outcome } of calls) {
     const count = unexplained.get(id)?.length ?? 0;
     unexplained.delete(id);
@@ -128,7 +127,7 @@ function* judgeCounter(calls: readonly EndedCall[], { keys }: MemberState): Gene
 
 function* judgeJobs(calls: readonly EndedCall[], { keys }: MemberState): Generator<string> {
   const runs = calls.flatMap(({ key = '', kind }) => (kind === 'job-run' && keys[key] ? key : []));
-  for (const [run, all] of groupBy(runs, (key) => key.slice(0, key.lastIndexOf('/')))) {
+  for (const [run, all] of Map.groupBy(runs, (key) => key.slice(0, key.lastIndexOf('/')))) {
     if (all.length > 1) yield `${run} was recorded ${all.length} times`;
   }
 }

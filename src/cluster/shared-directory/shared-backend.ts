@@ -50,7 +50,7 @@ export class SharedBackend implements Backend {
   #greeting: Promise<void> | undefined;
   #isOpen = false;
   #isLive = true;
-  #reportFault: (fault: Error) => void = () => undefined;
+  readonly #fault = Promise.withResolvers<Error>();
 
   /** Resolves when a member runs, here or in another process, or when it is known why none does. */
   static async open(given: ClusterSettings): Promise<SharedBackend> {
@@ -101,9 +101,7 @@ export class SharedBackend implements Backend {
     this.addresses = memberAddresses(settings);
     this.site = sites.site;
     this.peers = sites.peers.map(({ site }) => site);
-    this.fault = new Promise((resolve) => {
-      this.#reportFault = resolve;
-    });
+    this.fault = this.#fault.promise;
   }
 
   prepareHandler(): Cluster['handler'] {
@@ -214,7 +212,7 @@ export class SharedBackend implements Backend {
       this.logger.error({ err: error }, 'this process leaves the shared data directory');
     this.#isLive = false;
     this.#endCalls(error);
-    this.#reportFault(error);
+    this.#fault.resolve(error);
   }
 
   #endCalls(reason: Error): void {

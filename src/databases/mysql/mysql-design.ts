@@ -87,9 +87,7 @@ function membersOf(type: string): readonly string[] | undefined {
 }
 
 export function groupBy(rows: SqlRows, idOf: (row: SqlRows[number]) => string): readonly SqlRows[] {
-  const groups = new Map<string, SqlRows>();
-  for (const row of rows) groups.set(idOf(row), [...(groups.get(idOf(row)) ?? []), row]);
-  return [...groups.values()];
+  return [...Map.groupBy(rows, idOf).values()];
 }
 
 /** MySQL's catalog escapes the quotes in an expression, and names each text's character set. */

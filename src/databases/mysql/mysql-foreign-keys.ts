@@ -96,11 +96,8 @@ export async function readForeignKeyChecks(
   tables: readonly string[],
 ): Promise<readonly ForeignKeyCheck[]> {
   const wanted = new Set(tables.map((name) => name.toLowerCase()));
-  const keys = new Map<string, readonly (readonly string[])[]>();
-  for (const row of (await connection.query(ALL_COLUMNS)).rows) {
-    const id = JSON.stringify(row.slice(0, 2));
-    keys.set(id, [...(keys.get(id) ?? []), row.map(String)]);
-  }
+  const columns = (await connection.query(ALL_COLUMNS)).rows.map((row) => row.map(String));
+  const keys = Map.groupBy(columns, (row) => JSON.stringify(row.slice(0, 2)));
   return [...keys.values()].flatMap((rows) => {
     const [, child = '', , , schema = '', parent = ''] = rows[0] ?? [];
     if (![child, parent].some((name) => wanted.has(name.toLowerCase()))) return [];

@@ -118,13 +118,7 @@ function* transactionsOf(
 }
 
 function byNamespace(versions: readonly Version[]): ReadonlyMap<string, Version[]> {
-  const groups = new Map<string, Version[]>();
-  for (const version of versions) {
-    const group = groups.get(version.namespace) ?? [];
-    group.push(version);
-    groups.set(version.namespace, group);
-  }
-  return groups;
+  return Map.groupBy(versions, ({ namespace }) => namespace);
 }
 
 /** A batch from another site is one transaction here, but has the writes of many. Latest first. */

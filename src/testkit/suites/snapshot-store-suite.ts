@@ -175,10 +175,7 @@ async function abortsWaitingSaves({ store }: SnapshotStoreUnderTest): Promise<vo
   const aborting = new AbortController();
   let letGo = false;
   let timer: NodeJS.Timeout | undefined;
-  let asked = (): void => undefined;
-  const waiting = new Promise<void>((resolve) => {
-    asked = resolve;
-  });
+  const { promise: waiting, resolve: asked } = Promise.withResolvers<void>();
   const never: AsyncIterable<Uint8Array> = {
     [Symbol.asyncIterator]: () => ({
       next: () => {
@@ -331,10 +328,7 @@ async function prunesWhileReading({ store, reopen }: SnapshotStoreUnderTest): Pr
 }
 
 async function closesAfterSaves({ store, reopen }: SnapshotStoreUnderTest): Promise<void> {
-  let release = (): void => undefined;
-  const held = new Promise<void>((resolve) => {
-    release = resolve;
-  });
+  const { promise: held, resolve: release } = Promise.withResolvers<void>();
   async function* chunks(): AsyncGenerator<Uint8Array> {
     await held;
     yield patternOf(100_000);

@@ -1,6 +1,5 @@
 // The loops of the load. Each repeats one step, and each failure of a step is a finding.
 import { setTimeout } from 'node:timers/promises';
-import { groupBy } from '../../processes/group-by.ts';
 import type { DeployedSite } from './deployed-site.ts';
 
 interface Activity {
@@ -49,7 +48,7 @@ export class Activities {
 
   lines(): readonly string[] {
     return Array.from(
-      groupBy(this.#all, ({ kind }) => kind),
+      Map.groupBy(this.#all, ({ kind }) => kind),
       ([kind, group]) => {
         const steps = group.reduce((sum, each) => sum + each.steps, 0);
         const longestMs = Math.max(...group.map((each) => each.longestMs));

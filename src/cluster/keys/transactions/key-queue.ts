@@ -27,10 +27,7 @@ export class KeyQueue {
   readonly #tails = new Map<string, Tail>();
 
   join({ reads, writes }: KeyAccess): QueuePlace {
-    let finish: () => void = () => undefined;
-    const ended = new Promise<void>((resolve) => {
-      finish = resolve;
-    });
+    const { promise: ended, resolve: finish } = Promise.withResolvers<void>();
     const written = new Set(writes);
     const names = [...new Set([...writes, ...reads])];
     const earlier: Promise<void>[] = [];
