@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import type { Member } from 'coxswain';
-import { findSqlite } from '../examples/22-sqlite-ledger/sqlite.ts';
 import type { Bench, BenchContext, BenchReport } from './bench.ts';
 import { HEAP_FLAGS, LedgerProcesses } from './on-disk/ledger-processes.ts';
 import type { LedgerReport } from './on-disk/member.ts';
@@ -45,7 +44,6 @@ interface CatchUpSide extends Pick<LedgerReport, 'pauseMs' | 'peakBytes'> {
 export const onDisk: Bench = {
   name: 'on-disk',
   async run({ options, progress }: BenchContext): Promise<BenchReport> {
-    if (findSqlite() === undefined) throw new Error('on-disk needs node:sqlite or better-sqlite3');
     const bytes = (options.megabytes ?? (options.smoke ? 10 : 2000)) * MB;
     const root = await mkdtemp(join(tmpdir(), 'coxswain-on-disk-'));
     const members = (await findAddresses(4)).map((address, at) => ({ id: `m${at}`, address }));

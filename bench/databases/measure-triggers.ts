@@ -7,7 +7,7 @@ import {
   syncTables,
 } from 'coxswain/databases';
 import mysql from 'mysql2/promise';
-import { findSqliteDrivers } from '../../examples/15-databases/local/sqlite-drivers.ts';
+import { nodeSqlite } from '../../examples/15-databases/local/sqlite-drivers.ts';
 import {
   findMysqlProgram,
   type MysqlKind,
@@ -53,11 +53,9 @@ export async function measureTriggers(
     await measure('PostgreSQL', { from: fromPg(pair.from), run: (text) => pair.from.query(text) });
     await withMysql('mariadb', (pool) => measure('MariaDB', sourceOf(pool)));
     await withMysql('mysql', (pool) => measure('MySQL', sourceOf(pool)));
-    const file = findSqliteDrivers().drivers[0]?.open(':memory:');
-    if (file !== undefined) {
-      await measure('SQLite', { from: fromSqlite(file), run: (text) => file.exec(text) });
-      file.close();
-    }
+    const file = nodeSqlite.open(':memory:');
+    await measure('SQLite', { from: fromSqlite(file), run: (text) => file.exec(text) });
+    file.close();
     return costs;
   } finally {
     await pair.drop();

@@ -8,7 +8,7 @@ import { type Member, RaftNode } from 'coxswain';
 import { FileStorage } from 'coxswain/file';
 import { TcpTransport } from 'coxswain/tcp';
 import { Ledger } from '../../examples/22-sqlite-ledger/ledger.ts';
-import { type Connect, findSqlite } from '../../examples/22-sqlite-ledger/sqlite.ts';
+import { connect } from '../../examples/22-sqlite-ledger/sqlite.ts';
 
 export interface LedgerSetup {
   readonly self: Member;
@@ -45,7 +45,7 @@ const node = await RaftNode.open({
   ...self,
   ...(bootstrap === undefined ? { join: true } : { bootstrap }),
   storage: await FileStorage.open(join(folder, 'raft')),
-  stateMachine: new Ledger(findSqlite() as Connect, join(folder, 'ledger.db')),
+  stateMachine: new Ledger(connect, join(folder, 'ledger.db')),
   transport: new TcpTransport({ insecure: true }),
 });
 node.on('fault', (error) => {

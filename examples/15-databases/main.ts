@@ -9,7 +9,7 @@ import { copyEverything, copyWhatIsNew } from './copies.ts';
 import { writeToBoth } from './dual-write.ts';
 import { sendEvents } from './events.ts';
 import { searchKeys } from './full-text-search.ts';
-import { findSqliteDrivers } from './local/sqlite-drivers.ts';
+import { nodeSqlite } from './local/sqlite-drivers.ts';
 import { monitor } from './monitoring.ts';
 import { runOnSqlite } from './on-sqlite.ts';
 import { routeReads } from './read-write-routing.ts';
@@ -62,11 +62,8 @@ async function showConflictRules(): Promise<void> {
 }
 
 async function runWithoutServer(): Promise<void> {
-  const { drivers, reasons } = findSqliteDrivers();
-  const [driver] = drivers;
   out.say(`This run uses no server. To see every part, ${INSTALL}`);
-  if (driver === undefined) out.say(`The parts for SQLite are left out: ${reasons.join(' ')}`);
-  else await runOnSqlite(out, driver);
+  await runOnSqlite(out, nodeSqlite);
   await showConflictRules();
 }
 

@@ -37,7 +37,7 @@ const sync = new SyncMonitor();
 followEngine(sync, sites.eu.engine);
 await using checker = new ConsistencyChecker({ engine: sites.eu.engine, checkIntervalMs: 3000 });
 followChecker(sync, checker);
-if (tables !== undefined) followTables(sync, 'reporting', tables.sync);
+followTables(sync, 'reporting', tables.sync);
 await using alerts = new AlertManager({
   // The ready-made rule waits for minutes, so that nobody is woken for a short break.
   rules: alertRules()
@@ -93,9 +93,6 @@ out.say('Stop the leader, then two more members, and read what the page says.');
 out.say('Sites: the line between eu and us breaks after 15 seconds. Watch the lag, the alert,');
 out.say('and the conflict that both have made of one key meanwhile. A task and the');
 out.say('consistency checks fail, too. Then that key differs until the conflict is decided.');
-if (tables === undefined) {
-  out.say('There is no tab for databases: node:sqlite needs Node.js 22.13 or later.');
-}
 out.say('Ctrl+C ends it.');
 await Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
 out.end(`${writers.written} commands were written.`);

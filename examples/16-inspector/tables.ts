@@ -1,41 +1,20 @@
 // Two databases of SQLite in memory. The second one is kept equal to the first, but it refuses dear
 // orders until somebody corrects their price.
-import { createRequire } from 'node:module';
+import { DatabaseSync } from 'node:sqlite';
 import { setTimeout } from 'node:timers/promises';
 import { fromSqlite, type SqliteDriver, syncTables, type TableSync } from 'coxswain/databases';
 
-type Constructor = new (file: string) => SqliteDriver;
-
-/** Node.js has the first one from 22.13 on. */
-const DRIVERS = ['node:sqlite', 'better-sqlite3'];
 const TURN_MS = 500;
 const DEAR_EVERY = 30;
 const CORRECTED_AFTER = 15;
-/** Where `npm ci` in test/databases installs better-sqlite3. */
-const require = createRequire(new URL('../../test/databases/package.json', import.meta.url));
-
-function findSqlite(): Constructor | undefined {
-  for (const name of DRIVERS) {
-    try {
-      const driver = require(name) as Constructor & { readonly DatabaseSync?: Constructor };
-      return driver.DatabaseSync ?? driver;
-    } catch {
-      // This machine does not have it.
-    }
-  }
-  return undefined;
-}
 
 export class Tables implements AsyncDisposable {
   readonly sync: TableSync;
   readonly #end = new AbortController();
   readonly #work: Promise<unknown>;
 
-  /** Undefined if there is no driver for SQLite. */
-  static async open(): Promise<Tables | undefined> {
-    const Database = findSqlite();
-    if (Database === undefined) return undefined;
-    const [shop, reporting] = [new Database(':memory:'), new Database(':memory:')];
+  static async open(): Promise<Tables> {
+    const [shop, reporting] = [new DatabaseSync(':memory:'), new DatabaseSync(':memory:')];
     shop.exec('create table orders (id integer primary key, price integer not null)');
     reporting.exec(
       'create table orders (id integer primary key, price integer not null check (price < 100))',

@@ -6,12 +6,12 @@ import { MemoryNetwork, RaftNode } from 'coxswain';
 import { FileStorage } from 'coxswain/file';
 import { remove } from './files.ts';
 import { Ledger } from './ledger.ts';
-import { type Connect, findSqlite } from './sqlite.ts';
+import { connect } from './sqlite.ts';
 
 const members = ['a', 'b', 'c'].map((id) => ({ id, address: id }));
 const network = new MemoryNetwork();
 
-async function openMember(connect: Connect, root: string, id: string) {
+async function openMember(root: string, id: string) {
   return RaftNode.open({
     cluster: 'ledger',
     id,
@@ -23,8 +23,8 @@ async function openMember(connect: Connect, root: string, id: string) {
   });
 }
 
-async function run(connect: Connect, root: string): Promise<void> {
-  const start = (id: string) => openMember(connect, root, id);
+async function run(root: string): Promise<void> {
+  const start = (id: string) => openMember(root, id);
   const [a, b, c] = await Promise.all([start('a'), start('b'), start('c')]);
   await a.propose({ type: 'open', account: 'ann', amount: 1000 });
   await a.propose({ type: 'open', account: 'bob', amount: 0 });
@@ -46,9 +46,5 @@ async function run(connect: Connect, root: string): Promise<void> {
   await Promise.all([a, b, again].map((node) => node.close()));
 }
 
-const found = findSqlite();
-if (found === undefined) console.log('This example needs Node.js 22.13, or better-sqlite3.');
-else {
-  const root = await mkdtemp(join(tmpdir(), 'coxswain-ledger-'));
-  await run(found, root).finally(() => rm(root, { recursive: true, force: true }));
-}
+const folder = await mkdtemp(join(tmpdir(), 'coxswain-ledger-'));
+await run(folder).finally(() => rm(folder, { recursive: true, force: true }));

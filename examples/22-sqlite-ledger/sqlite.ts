@@ -1,7 +1,6 @@
-// Finds a driver for SQLite. The ledger uses only what `node:sqlite` and better-sqlite3 share, so
-// your own program can import either one instead.
-import { createRequire } from 'node:module';
-import { resolve } from 'node:path';
+// Connects to SQLite. The ledger uses only what `node:sqlite` and better-sqlite3 share, so your own
+// program can use either one.
+import { DatabaseSync } from 'node:sqlite';
 
 export type Value = string | number;
 
@@ -19,20 +18,4 @@ export interface SqliteConnection {
 
 export type Connect = (file: string) => SqliteConnection;
 
-type Driver = new (file: string) => SqliteConnection;
-
-/** Node.js has the first one from 22.13 on. `npm ci --prefix test/databases` installs the other. */
-export function findSqlite(names = ['node:sqlite', 'better-sqlite3']): Connect | undefined {
-  const require = createRequire(resolve('test/databases/package.json'));
-  for (const name of names) {
-    try {
-      const found = require(name) as Driver & { readonly DatabaseSync?: Driver };
-      const Database = found.DatabaseSync ?? found;
-      new Database(':memory:').close();
-      return (file) => new Database(file);
-    } catch {
-      // This machine does not have it.
-    }
-  }
-  return undefined;
-}
+export const connect: Connect = (file) => new DatabaseSync(file);

@@ -12,7 +12,6 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { findSqlite } from '../../examples/22-sqlite-ledger/sqlite.ts';
 import { type Outcome, REPOSITORY, run, runTool } from '../support/gates/temp-package.ts';
 
 interface Table {
@@ -313,18 +312,14 @@ describe('npm run bench -- --smoke', () => {
   });
 });
 
-it.skipIf(findSqlite() === undefined)(
-  'npm run bench -- on-disk --smoke measures two sizes of a database, and a new member',
-  async () => {
-    const args = ['bench/main.ts', 'on-disk', '--smoke', '--json', 'on-disk.json'];
-    expect(await run('npx', ['tsx', ...args], folder)).toMatchObject({ code: 0 });
-    const { reports }: Output = JSON.parse(readFileSync(join(folder, 'on-disk.json'), 'utf8'));
-    const [sizes, catchUp] = reports['on-disk'].tables;
-    expect(sizes.rows).toHaveLength(2);
-    expect(column(catchUp, 'member')).toEqual(['leader', 'new']);
-  },
-  300_000,
-);
+it('npm run bench -- on-disk --smoke measures two database sizes and a new member', async () => {
+  const args = ['bench/main.ts', 'on-disk', '--smoke', '--json', 'on-disk.json'];
+  expect(await run('npx', ['tsx', ...args], folder)).toMatchObject({ code: 0 });
+  const { reports }: Output = JSON.parse(readFileSync(join(folder, 'on-disk.json'), 'utf8'));
+  const [sizes, catchUp] = reports['on-disk'].tables;
+  expect(sizes.rows).toHaveLength(2);
+  expect(column(catchUp, 'member')).toEqual(['leader', 'new']);
+}, 300_000);
 
 it('npm run bench -- pauses times each event, with as many rows as --rows says', async () => {
   const args = ['bench/main.ts', 'pauses', '--smoke', '--rows', '300', '--json', 'pauses.json'];

@@ -74,7 +74,7 @@ describe.each(KINDS)("tables: 'all' in %s", (kind) => {
   });
 });
 
-describe.skipIf(!has('sqlite'))("tables: 'all'", () => {
+describe("tables: 'all'", () => {
   test('is only cut over when every table is replicated or excepted', async () => {
     const { from, to } = await open('sqlite', 'sqlite', `${keyed('a')} ${keyed('secrets')}`);
     const sync = await streams.start(from, to, 'all', { ...CREATING, except: ['secrets'] });
@@ -98,27 +98,22 @@ describe.skipIf(!has('sqlite'))("tables: 'all'", () => {
   });
 });
 
-test.skipIf(!has('postgres', 'sqlite'))(
-  "tables: 'all' skips what the role may not use",
-  async () => {
-    const tables = ['closed', 'readable', 'usable'].map(keyed).join('');
-    const { from, to } = await open('postgres', 'sqlite', tables);
-    const { database, name } = await from.addRole();
-    await from.run(
-      `grant select on readable, usable to ${name}; grant trigger on usable to ${name}`,
-    );
-    const skippedWith = async (install: boolean) => {
-      const options = { from: database, to: to.database, install, start: false, ...CREATING };
-      const sync = await syncTables({ ...options, tables: 'all' });
-      return sync.status().skipped.map(({ table }) => table);
-    };
-    expect(await skippedWith(true)).toEqual(['closed', 'readable']);
-    // Another role creates the triggers then.
-    expect(await skippedWith(false)).toEqual(['closed']);
-  },
-);
+test.skipIf(!has('postgres'))("tables: 'all' skips what the role may not use", async () => {
+  const tables = ['closed', 'readable', 'usable'].map(keyed).join('');
+  const { from, to } = await open('postgres', 'sqlite', tables);
+  const { database, name } = await from.addRole();
+  await from.run(`grant select on readable, usable to ${name}; grant trigger on usable to ${name}`);
+  const skippedWith = async (install: boolean) => {
+    const options = { from: database, to: to.database, install, start: false, ...CREATING };
+    const sync = await syncTables({ ...options, tables: 'all' });
+    return sync.status().skipped.map(({ table }) => table);
+  };
+  expect(await skippedWith(true)).toEqual(['closed', 'readable']);
+  // Another role creates the triggers then.
+  expect(await skippedWith(false)).toEqual(['closed']);
+});
 
-test.skipIf(!has('postgres', 'sqlite'))('createTables names two tables that clash', async () => {
+test.skipIf(!has('postgres'))('createTables names two tables that clash', async () => {
   const { from, to } = await open('postgres', 'sqlite', keyed('"Item"') + keyed('item'));
   const starting = streams.start(from, to, 'all', CREATING);
   await expect(starting).rejects.toThrow('Item and item would have the same name');

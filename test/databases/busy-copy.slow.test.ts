@@ -6,7 +6,7 @@ import { createMemoryTarget } from '../support/databases/followed.ts';
 import { createStreams, has, openPlace, type Place } from '../support/databases/places.ts';
 import { numberedRows } from '../support/databases/two-sides.ts';
 
-describe.skipIf(!has('postgres', 'sqlite'))('a first copy', () => {
+describe.skipIf(!has('postgres'))('a first copy', () => {
   let [from, to]: Place[] = [];
   beforeAll(async () => {
     [from, to] = [await openPlace('sqlite', 'busy_a'), await openPlace('postgres', 'busy_b')];

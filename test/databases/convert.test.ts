@@ -41,7 +41,7 @@ describe.skipIf(lacks('postgres'))('convert', () => {
   });
 });
 
-test.skipIf(lacks('sqlite', 'postgres'))('numbers since 1970 arrive as times', async () => {
+test.skipIf(lacks('postgres'))('numbers since 1970 arrive as times', async () => {
   const { from, sync, table, to } = open('sqlite', 'postgres');
   await from.run(`create table ${table} (id integer primary key, ms datetime, s datetime);
     insert into ${table} values (1, 1709287200123, -1), (2, '2024-03-01 10:00:00', 0.5)`);

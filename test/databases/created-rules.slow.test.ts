@@ -106,7 +106,7 @@ describe.each(KINDS.filter((kind) => has('mysql', kind)))('from MariaDB to %s', 
   });
 });
 
-test.skipIf(!has('sqlite'))('a check that SQLite may not know is only a finding', async () => {
+test('a check that SQLite may not know is only a finding', async () => {
   const table = 'create table u (id int primary key, n int check (u.n > 0) check (abs(n) < 9))';
   const tables = [{ from: 'u', to: 'v' }];
   const { sync, to } = await move('sqlite', 'sqlite', table, tables);

@@ -135,7 +135,7 @@ describe.each(KINDS.filter((kind) => has('postgres', kind) && programs))('in %s'
   });
 });
 
-test.skipIf(!has('sqlite')).each([
+test.each([
   ['more', '(7), (8), (9)', ['1', '7', '8', '9']],
   ['fewer', '(7)', ['1', '7']],
 ])('a running stream notices a restored SQLite source with %s changes', async (_, added, ids) => {

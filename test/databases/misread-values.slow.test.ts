@@ -169,7 +169,7 @@ describe.skipIf(lacks('postgres', 'mariadb'))('from a server that is not in UTC'
 });
 
 for (const source of ['postgres', 'mariadb']) {
-  test.skipIf(lacks(source, 'sqlite'))(`numbers from ${source} are numbers in SQLite`, async () => {
+  test.skipIf(lacks(source))(`numbers from ${source} are numbers in SQLite`, async () => {
     const { from, sync: start, table, to } = open(source, 'sqlite');
     await from.run(`create table ${table} (id decimal(20) primary key, price decimal(30, 2));
       insert into ${table} values (9, 9.99), (10, 100.5), (11, 12345678901234567890.01)`);

@@ -150,7 +150,7 @@ describe.each(KINDS.filter((kind) => has('postgres', kind)))('a cutover to %s', 
   });
 });
 
-test.skipIf(!has('sqlite', 'mysql'))('moving a counter in MariaDB causes no copy', async () => {
+test.skipIf(!has('mysql'))('moving a counter in MariaDB causes no copy', async () => {
   const from = await open(
     'sqlite',
     `create table t (id integer primary key autoincrement);
@@ -351,7 +351,7 @@ test.skipIf(!has('postgres'))(
   },
 );
 
-test.skipIf(!has('sqlite'))('a cutover from SQLite needs a connection that may write', async () => {
+test('a cutover from SQLite needs a connection that may write', async () => {
   const [from, to] = [await open('sqlite', PLAIN), await open('sqlite')];
   const own = sqliteDrivers[0].open(from.name);
   const sync = await streams.start({ database: fromSqlite(own) }, to, ['t'], created);

@@ -6,7 +6,7 @@ import { lacks, numberedRows, useSides } from '../support/databases/two-sides.ts
 const open = useSides('progress_lines');
 
 for (const source of ['postgres', 'mariadb', 'sqlite']) {
-  test.skipIf(lacks(source, 'sqlite'))(`installing, copying and verifying ${source}`, async () => {
+  test.skipIf(lacks(source))(`installing, copying and verifying ${source}`, async () => {
     const { from, sync: start, table } = open(source, 'sqlite');
     const tables = [`${table}_a`, `${table}_b`];
     for (const name of tables) {

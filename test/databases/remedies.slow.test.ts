@@ -22,7 +22,7 @@ async function place(kind: Kind, statements: string) {
 const TABLE = 'create table t (id int primary key)';
 const idsIn = (each) => each.rows('select id from t');
 
-test.skipIf(!has('sqlite'))('after a restore, a stream goes on with a larger token', async () => {
+test('after a restore, a stream goes on with a larger token', async () => {
   const [from, to] = [await place('sqlite', TABLE), await place('sqlite', TABLE)];
   const [root, address, { logger }] = [tempFolder(), await freeAddress(), recordingLogger()];
   const start = async (name: string) => {

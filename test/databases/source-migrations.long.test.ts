@@ -15,7 +15,7 @@ import { silentLogger, systemClock } from '../../src/host/index.ts';
 import { createMemoryTarget, type FollowOptions, follow } from '../support/databases/followed.ts';
 import { mariadb, openMariadb } from '../support/databases/mariadb.ts';
 import { openPair, server } from '../support/databases/pair.ts';
-import { hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
+import { sqliteDrivers } from '../support/databases/sqlite.ts';
 
 interface Database {
   readonly from: SyncTablesOptions['from'];
@@ -77,7 +77,7 @@ const DIALECTS = [
   { name: 'MariaDB or MySQL', isPresent: mariadb !== undefined, open: openMysql },
   ...sqliteDrivers.map((driver) => ({
     name: `SQLite (${driver.name})`,
-    isPresent: hasSqlite,
+    isPresent: true,
     open: async (): Promise<Database> => {
       const file = driver.open(':memory:');
       const text = "select 1 from sqlite_schema where type = 'trigger' and tbl_name = ?";

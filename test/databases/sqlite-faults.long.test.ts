@@ -3,14 +3,14 @@
 import { fromSqlite, type SqliteDatabase, syncTables } from 'coxswain/databases';
 import { describe, expect, test } from 'vitest';
 import { hasty } from '../support/databases/hasty-clock.ts';
-import { createFolder, hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
+import { createFolder, sqliteDrivers } from '../support/databases/sqlite.ts';
 import { seededRandom } from '../support/seed.ts';
 
 const random = seededRandom();
 
 const ROWS = 2000;
 const any = () => Math.floor(random() * ROWS);
-describe.skipIf(!hasSqlite).each(sqliteDrivers)('with $name', ({ open }) => {
+describe.each(sqliteDrivers)('with $name', ({ open }) => {
   test('both files are equal in the end, although one transaction in seven fails', async () => {
     const folder = createFolder();
     const [from, to] = [open(folder.path('from.db')), open(folder.path('to.db'))];

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { fromSqlite, syncTables } from 'coxswain/databases';
 import { describe, expect, test } from 'vitest';
-import { createFolder, hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
+import { createFolder, sqliteDrivers } from '../support/databases/sqlite.ts';
 
 const WRITER = `
   const driver = require(process.env.DRIVER);
@@ -28,7 +28,7 @@ const WRITER = `
     database.exec(Math.random() < 0.1 ? 'rollback' : 'commit');
   }`;
 
-describe.skipIf(!hasSqlite).each(sqliteDrivers)('with $name', ({ name, open }) => {
+describe.each(sqliteDrivers)('with $name', ({ name, open }) => {
   test.each(['delete', 'wal'])(
     'no change is lost while another process writes, with journal_mode %s',
     async (mode) => {

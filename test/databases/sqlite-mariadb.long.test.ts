@@ -2,9 +2,9 @@
 import { fromMysql2, fromSqlite, syncTables } from 'coxswain/databases';
 import { describe, expect, test } from 'vitest';
 import { mariadb, openMariadb } from '../support/databases/mariadb.ts';
-import { createFolder, hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
+import { createFolder, sqliteDrivers } from '../support/databases/sqlite.ts';
 
-const isReady = hasSqlite && mariadb !== undefined;
+const isReady = mariadb !== undefined;
 
 describe.skipIf(!isReady).each(sqliteDrivers)('with $name', ({ open }) => {
   test('a row travels from SQLite to MariaDB and on to another file, and is the same', async () => {

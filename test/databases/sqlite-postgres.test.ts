@@ -5,13 +5,12 @@ import { drained } from '../support/databases/drained.ts';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
 import {
   createFolder,
-  hasSqlite,
   type OpenSqlite,
   type SqliteFolder,
   sqliteDrivers,
 } from '../support/databases/sqlite.ts';
 
-const isReady = hasSqlite && server !== undefined;
+const isReady = server !== undefined;
 
 describe.skipIf(!isReady).each(sqliteDrivers)('with $name, syncTables', ({ open }) => {
   let folder: SqliteFolder;

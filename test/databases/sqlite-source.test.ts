@@ -3,9 +3,9 @@ import { fromSqlite } from 'coxswain/databases';
 import { describe, expect, test } from 'vitest';
 import { drained } from '../support/databases/drained.ts';
 import { follow } from '../support/databases/followed.ts';
-import { hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
+import { sqliteDrivers } from '../support/databases/sqlite.ts';
 
-describe.skipIf(!hasSqlite).each(sqliteDrivers)('a source in SQLite, with $name', ({ open }) => {
+describe.each(sqliteDrivers)('a source in SQLite, with $name', ({ open }) => {
   test.each([
     ['a column', '(email)'],
     ['an expression', '(lower(email))'],

@@ -5,13 +5,12 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { drained } from '../support/databases/drained.ts';
 import {
   createFolder,
-  hasSqlite,
   type OpenSqlite,
   type SqliteFolder,
   sqliteDrivers,
 } from '../support/databases/sqlite.ts';
 
-describe.skipIf(!hasSqlite).each(sqliteDrivers)('syncTables with $name', ({ open }) => {
+describe.each(sqliteDrivers)('syncTables with $name', ({ open }) => {
   let folder: SqliteFolder;
   let from: OpenSqlite;
   let to: OpenSqlite;

@@ -87,7 +87,7 @@ describe.each(['postgres', 'mariadb', 'sqlite'])('under steady inserts in %s', (
   });
 });
 
-describe.skipIf(lacks('sqlite', 'postgres'))('the end of a scan', () => {
+describe.skipIf(lacks('postgres'))('the end of a scan', () => {
   test('keeps its type when the last row is deleted from a column without one', async () => {
     const { from, sync, table, to } = sides('sqlite', 'postgres');
     await from.run(`create table ${table} (id primary key); insert into ${table}

@@ -2,7 +2,7 @@
 import { changeSinkSuite, changeSourceSuite } from 'coxswain/testkit';
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import { openPair, type Pair, server } from '../support/databases/pair.ts';
-import { hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
+import { sqliteDrivers } from '../support/databases/sqlite.ts';
 import {
   postgresSink,
   postgresSource,
@@ -25,14 +25,11 @@ describe.skipIf(server === undefined)('PostgreSQL', () => {
 });
 
 for (const driver of sqliteDrivers) {
-  describe.skipIf(!hasSqlite).each([true, false])(
-    `SQLite with ${driver.name}, in the exact form: %s`,
-    (isExact) => {
-      const cases = [
-        ...changeSourceSuite(() => sqliteSource(driver, isExact)),
-        ...changeSinkSuite(() => sqliteSink(driver, isExact)),
-      ];
-      for (const { name, run } of cases) test(name, run);
-    },
-  );
+  describe.each([true, false])(`SQLite with ${driver.name}, in the exact form: %s`, (isExact) => {
+    const cases = [
+      ...changeSourceSuite(() => sqliteSource(driver, isExact)),
+      ...changeSinkSuite(() => sqliteSink(driver, isExact)),
+    ];
+    for (const { name, run } of cases) test(name, run);
+  });
 }

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { findPrograms } from '../../examples/15-databases/local/postgres-programs.ts';
-import { hasSqlite } from '../support/databases/sqlite.ts';
 import { prepareExample } from '../support/run-example.ts';
 
 const runExample = await prepareExample('15-databases');
@@ -12,7 +11,7 @@ const runExample = await prepareExample('15-databases');
 const hasPostgres = findPrograms() !== undefined;
 if (!hasPostgres) console.warn('The example with a standby is skipped: apt-get install postgresql');
 
-test.skipIf(!hasSqlite)('without a server, a shop keeps a database of SQLite equal', async () => {
+test('without a server, a shop keeps a database of SQLite equal', async () => {
   const { stdout } = await runExample('--sqlite');
   expect(stdout).toMatch(/after sync.copy\(\), the reports have tea 5, coffee 4, milk 2\n/);
   expect(stdout).toMatch(/order 4 was refused: .*is_cheap.*\n.*milk 2, samovar 99, sugar 1\n/);

@@ -3,11 +3,11 @@
 import { readFileSync } from 'node:fs';
 import { fromSqlite, syncTables } from 'coxswain/databases';
 import { describe, expect, test } from 'vitest';
-import { hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
+import { sqliteDrivers } from '../support/databases/sqlite.ts';
 
 const stored = JSON.parse(readFileSync(new URL('register-0.2.json', import.meta.url), 'utf8'));
 
-describe.skipIf(!hasSqlite).each(sqliteDrivers)('a registry from 0.2, with $name', ({ open }) => {
+describe.each(sqliteDrivers)('a registry from 0.2, with $name', ({ open }) => {
   function restore() {
     const [source, target] = [open(':memory:'), open(':memory:')];
     source.exec(stored.statements[0]);
@@ -40,7 +40,7 @@ describe.skipIf(!hasSqlite).each(sqliteDrivers)('a registry from 0.2, with $name
   });
 });
 
-describe.skipIf(!hasSqlite).each(sqliteDrivers)('a registry from 0.5, with $name', ({ open }) => {
+describe.each(sqliteDrivers)('a registry from 0.5, with $name', ({ open }) => {
   test('admits a second source only with other constants', async () => {
     const file = new URL('register-0.5.json', import.meta.url);
     const { cursors, statements } = JSON.parse(readFileSync(file, 'utf8'));

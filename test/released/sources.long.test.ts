@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { createMemoryTarget, follow, type MemoryTarget } from '../support/databases/followed.ts';
 import { mariadb, openMariadb } from '../support/databases/mariadb.ts';
 import { openPair, server } from '../support/databases/pair.ts';
-import { hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
+import { sqliteDrivers } from '../support/databases/sqlite.ts';
 
 const stored = JSON.parse(readFileSync(new URL('sources-5c687ee.json', import.meta.url), 'utf8'));
 const tables = ['orders'];
@@ -70,7 +70,7 @@ test.skipIf(mariadb === undefined).each(['binlog', 'triggers'])(
   },
 );
 
-test.skipIf(!hasSqlite).each(sqliteDrivers)(
+test.each(sqliteDrivers)(
   'a stream from SQLite continues after 5c687ee, with $name',
   async ({ open }) => {
     const file = open(':memory:');

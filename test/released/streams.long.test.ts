@@ -8,7 +8,7 @@ import { drained } from '../support/databases/drained.ts';
 import { createMemoryTarget } from '../support/databases/followed.ts';
 import { mariadb, openMariadb } from '../support/databases/mariadb.ts';
 import { openPair, server } from '../support/databases/pair.ts';
-import { hasSqlite, sqliteDrivers } from '../support/databases/sqlite.ts';
+import { sqliteDrivers } from '../support/databases/sqlite.ts';
 import { tempFolder } from '../support/open-cluster/members.ts';
 import { unpack } from './unpack.ts';
 
@@ -32,7 +32,7 @@ const OPENERS = {
     return { run, connect: (library) => library.fromSqlite(file) };
   },
 };
-const IS_PRESENT = { PostgreSQL: server, MariaDB: mariadb, SQLite: hasSqlite };
+const IS_PRESENT = { PostgreSQL: server, MariaDB: mariadb, SQLite: true };
 
 function importRelease() {
   const root = unpack('streams-2510727');

@@ -15,7 +15,7 @@ import { afterEach } from 'vitest';
 import { drained } from './drained.ts';
 import { mariadb, openMariadb } from './mariadb.ts';
 import { server } from './pair.ts';
-import { createFolder, hasSqlite, sqliteDrivers } from './sqlite.ts';
+import { createFolder, sqliteDrivers } from './sqlite.ts';
 
 export type Kind = 'postgres' | 'mysql' | 'sqlite';
 
@@ -36,7 +36,7 @@ export interface Place {
 const AVAILABLE: Readonly<Record<Kind, boolean>> = {
   postgres: server !== undefined,
   mysql: mariadb !== undefined,
-  sqlite: hasSqlite,
+  sqlite: true,
 };
 
 /** The reasons why a kind is missing have been printed. */

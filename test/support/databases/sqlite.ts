@@ -1,10 +1,11 @@
 // The drivers for SQLite that tests run with, and folders for their files.
 import { mkdtempSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect } from 'vitest';
+import { join, resolve } from 'node:path';
 import {
-  findSqliteDrivers,
+  driverOf,
+  nodeSqlite,
   type SqliteUnderTest,
 } from '../../../examples/15-databases/local/sqlite-drivers.ts';
 
@@ -13,16 +14,21 @@ export type {
   SqliteUnderTest,
 } from '../../../examples/15-databases/local/sqlite-drivers.ts';
 
-const { drivers: found, reasons } = findSqliteDrivers();
-for (const reason of reasons) console.warn(`Some tests with SQLite are skipped: ${reason}`);
+/** It may have to be compiled, which takes minutes, so no test installs it. */
+function findBetterSqlite(): readonly SqliteUnderTest[] {
+  try {
+    const Database = createRequire(resolve('test/databases/package.json'))('better-sqlite3');
+    new Database(':memory:').close();
+    return [driverOf('better-sqlite3', (file, readonly) => new Database(file, { readonly }))];
+  } catch (error) {
+    const [reason] = String(error).split('\n');
+    const help = '`npm ci --prefix test/databases` installs it';
+    console.warn(`The tests with better-sqlite3 are skipped (${reason}); ${help}.`);
+    return [];
+  }
+}
 
-/** False if this machine has no driver; the reasons have been printed. */
-export const hasSqlite: boolean = found.length > 0;
-
-/** Without a driver, this has one entry, whose tests must be skipped. */
-export const sqliteDrivers: readonly SqliteUnderTest[] = hasSqlite
-  ? found
-  : [{ name: 'SQLite', open: () => expect.unreachable('this machine has no driver') }];
+export const sqliteDrivers: readonly SqliteUnderTest[] = [...findBetterSqlite(), nodeSqlite];
 
 export interface SqliteFolder {
   /** The path of a file in it. */

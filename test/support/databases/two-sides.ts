@@ -3,7 +3,7 @@ import { fromMysql2, fromPg, fromSqlite, syncTables, type TableSync } from 'coxs
 import { afterAll, afterEach, beforeAll } from 'vitest';
 import { mariadb, openMariadb } from './mariadb.ts';
 import { openPair, server } from './pair.ts';
-import { hasSqlite, sqliteDrivers } from './sqlite.ts';
+import { sqliteDrivers } from './sqlite.ts';
 
 const OPEN = {
   postgres: async () => {
@@ -37,7 +37,7 @@ const OPEN = {
   },
 };
 
-const IS_PRESENT = { postgres: !!server, mariadb: !!mariadb, sqlite: hasSqlite };
+const IS_PRESENT = { postgres: !!server, mariadb: !!mariadb, sqlite: true };
 
 /** Whether a server or driver is missing. The reason has been printed. */
 export function lacks(...dialects: readonly string[]): boolean {

@@ -4,7 +4,7 @@ import mysql from 'mysql2/promise';
 import pg from 'pg';
 import { startNewPostgres } from '../../../examples/15-databases/local/postgres-process.ts';
 import { findPrograms } from '../../../examples/15-databases/local/postgres-programs.ts';
-import { findSqliteDrivers } from '../../../examples/15-databases/local/sqlite-drivers.ts';
+import { nodeSqlite } from '../../../examples/15-databases/local/sqlite-drivers.ts';
 import {
   findMysqlProgram,
   type MysqlKind,
@@ -38,10 +38,7 @@ export async function findServer(
   choices: readonly ServerChoice[],
 ): Promise<Server | string> {
   if (kind === 'sqlite') {
-    const { drivers, reasons } = findSqliteDrivers();
-    const driver = drivers.at(-1);
-    if (driver === undefined) return reasons.join(' ');
-    return { open: async (name) => openSqlite(driver, name), stop: async () => undefined };
+    return { open: async (name) => openSqlite(nodeSqlite, name), stop: async () => undefined };
   }
   const reasons: string[] = [];
   for (const choice of choices) {
