@@ -116,10 +116,7 @@ export class SqliteConnection {
 
   /** The columns of the result need names that differ. */
   select(sql: string, values: readonly SqliteValue[] = []): readonly (readonly SqliteValue[])[] {
-    const statement = this.#prepare(sql);
-    if (statement.safeIntegers !== undefined) statement.safeIntegers(true);
-    else statement.setReadBigInts?.(true);
-    const rows: unknown = statement.all(...values);
+    const rows: unknown = this.#prepare(sql).all(...values);
     if (!Array.isArray(rows)) throw invalidOption('fromSqlite: database', this.#database, ACCEPTED);
     return rows.map((row: object) => Object.values(row));
   }
@@ -149,6 +146,9 @@ export class SqliteConnection {
     if (known !== undefined) return known;
     if (this.#prepared.size >= MAX_PREPARED) this.#prepared.clear();
     const statement = this.#database.prepare(sql);
+    // Also for writes: `run` of `node:sqlite` would throw if the last row number is above 2^53.
+    if (statement.safeIntegers !== undefined) statement.safeIntegers(true);
+    else statement.setReadBigInts?.(true);
     this.#prepared.set(sql, statement);
     return statement;
   }
