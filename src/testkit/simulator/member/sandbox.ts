@@ -18,18 +18,35 @@ export class Sandbox {
     });
   }
 
-  /** Calls `run` while `Date` shows `nowMs` and `Math.random` draws from the seed. */
+  /** Calls `run` while `Date` and `Temporal` show `nowMs`, and `Math.random` draws by seed. */
   run<T>(nowMs: number, run: () => T): T {
     const { Date: date } = globalThis;
     const { random } = Math;
+    const { Now } = Temporal;
     this.#nowMs = nowMs;
     globalThis.Date = this.#date;
+    Object.assign(Temporal, { Now: stoppedAt(nowMs, Now.timeZoneId) });
     Math.random = () => this.#random.unit();
     try {
       return run();
     } finally {
       globalThis.Date = date;
+      Object.assign(Temporal, { Now });
       Math.random = random;
     }
   }
+}
+
+function stoppedAt(nowMs: number, timeZoneId: () => string): typeof Temporal.Now {
+  const instant = () => Temporal.Instant.fromEpochMilliseconds(Math.trunc(nowMs));
+  const zonedDateTimeISO = (zone: Temporal.TimeZoneLike = timeZoneId()) =>
+    instant().toZonedDateTimeISO(zone);
+  return {
+    instant,
+    timeZoneId,
+    zonedDateTimeISO,
+    plainDateTimeISO: (zone) => zonedDateTimeISO(zone).toPlainDateTime(),
+    plainDateISO: (zone) => zonedDateTimeISO(zone).toPlainDate(),
+    plainTimeISO: (zone) => zonedDateTimeISO(zone).toPlainTime(),
+  };
 }

@@ -6,7 +6,7 @@ import { Sandbox } from '../../../../src/testkit/simulator/member/sandbox.ts';
 import { EventHeap } from '../../../../src/testkit/simulator/world/event-heap.ts';
 
 describe('the heap', () => {
-  test('returns events by time, and those with the same time in the order of planning', async () => {
+  test('returns events by time, and those of one time in the order of planning', async () => {
     const times = fc.array(fc.integer({ min: 0, max: 20 }), { maxLength: 60 });
     await fc.assert(
       fc.property(times, (planned) => {
@@ -62,6 +62,13 @@ describe('a sandbox', () => {
     expect(new Sandbox(1, 'a').run(5, () => new Date() instanceof RealDate)).toBe(true);
     expect(new Sandbox(1, 'a').run(5, () => Date.UTC(2026, 0))).toBe(Date.UTC(2026, 0));
     expect([Date, Date.now, Math.random]).toEqual([RealDate, now, random]);
+  });
+
+  test('shows its own time in Temporal too', () => {
+    const { Now } = Temporal;
+    const see = () => `${Temporal.Now.instant()} ${Temporal.Now.plainTimeISO('+02:00')}`;
+    expect(new Sandbox(1, 'a').run(42, see)).toBe('1970-01-01T00:00:00.042Z 02:00:00.042');
+    expect(Temporal.Now).toBe(Now);
   });
 
   test('restores the real ones after an error', () => {
