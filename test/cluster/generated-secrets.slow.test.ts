@@ -137,13 +137,15 @@ describe('the files', () => {
 });
 
 describe('the generated secret', () => {
+  const plainTransport = () =>
+    new TcpTransport({ insecure: true, logger: recordingLogger().logger });
   const markerOf = ({ data }) => join(data, 'authenticated.json');
   const untilAuthenticated = (options) =>
     expect.poll(() => existsSync(markerOf(options)), PATIENTLY).toBe(true);
 
   /** Calls a member in plain text, as any local program can. Resolves with the call's outcome. */
   async function callInPlainText({ id, members }) {
-    const transport = new TcpTransport({ logger: recordingLogger().logger });
+    const transport = plainTransport();
     onTestFinished(() => transport.close());
     const self = { id: '0', address: await freeAddress() };
     await transport.open(identityWithoutStore('default', self), () => undefined);
@@ -156,7 +158,7 @@ describe('the generated secret', () => {
   /** Leaves data directories as members that have spoken plain text do. */
   async function plainCluster(ids) {
     const optionsOf = await listOf(ids);
-    const createTransport = () => new TcpTransport({ logger: recordingLogger().logger });
+    const createTransport = plainTransport;
     const all = [];
     for (const id of ids)
       all.push(await open({ ...optionsOf(id), createTransport, replaceAfterMs: 1000 }));

@@ -73,7 +73,7 @@ it('packed entries behave as an array does, in memory and over the wire', async 
   );
 });
 
-it('many entries that share a block are found, cut and freed as those of an array are', async () => {
+it('many entries that share a block are found, cut and freed as those of an array', async () => {
   const sizes = fc.array(fc.nat(300), { minLength: 1, maxLength: 70 });
   const cases = fc.tuple(sizes, fc.nat(69), fc.nat(69), fc.nat(9000), fc.constantFrom(0, 200));
   await fc.assert(

@@ -59,7 +59,7 @@ const PLAIN = {
 
 const add = (rows, version) => rows.push(rows.find(version), version);
 
-test('a version comes back from its row with every field, and with the same kind of bytes', async () => {
+test('a version comes back from its row with every field, and its kind of bytes', async () => {
   const property = fc.property(fc.array(change, { maxLength: 120, size: 'max' }), (changes) => {
     const rows = new RowStore();
     const versions = changes.map((each, at) => ({ ...PLAIN, ...each, revision: 2 ** 40 + at }));

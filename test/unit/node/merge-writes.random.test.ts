@@ -123,7 +123,7 @@ describe('a chain of merged writes', () => {
   const keep = fc.option(fc.double({ min: 0, max: 1, noNaN: true }), { nil: undefined });
   const change: fc.Arbitrary<Change> = fc.record({ keep, add: fc.nat(3) });
 
-  it('leaves the very log that they leave one after another, however they are grouped', async () => {
+  it('leaves the log that they leave one after another, however they are grouped', async () => {
     const groups = fc.array(fc.array(change, { minLength: 1, maxLength: 4 }), { maxLength: 6 });
     await fc.assert(
       fc.property(fc.nat(5), groups, (stored, groups) => {

@@ -148,7 +148,7 @@ describe('crafted elements', () => {
     await check(
       fc.uniqueArray(hash, { minLength: 3, maxLength: 3 }),
       ([a = 0n, b = 0n, c = 0n]) => {
-        // One side has two of them and the other side one, so the first cell looks like one element.
+        // One side has two of them and the other one, so the first cell looks like one element.
         const local = [a, b].map((key) => ({ key, version: key }));
         const remote = [{ key: c, version: c }];
         const { cells: _, ...found } = decodeCellByCell(sketchOf(local), sketchOf(remote));

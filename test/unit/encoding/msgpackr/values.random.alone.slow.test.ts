@@ -143,7 +143,7 @@ describe.each(['without', 'with'])('msgpackr %s its native part', (mode) => {
     expect(isNative).toBe(mode === 'with');
   });
 
-  test('brings back every supported value exactly, and encodes it to the same bytes again', async () => {
+  test('brings back every supported value exactly, and encodes it to the same bytes', async () => {
     const property = fc.property(fc.oneof(leaf, graphs, graphs, graphs), (value) => {
       const decoded = again(value);
       expectExact(decoded, value);
@@ -286,7 +286,7 @@ describe('the encoding of a state in slices', () => {
     expect(sliced({ 90000: 1, name: 1 }).heapBytes).toBeLessThan(200);
   });
 
-  test('brings back every supported value exactly, and encodes it to the same bytes again', async () => {
+  test('brings back every supported value exactly, and encodes it to the same bytes', async () => {
     const property = fc.property(fc.array(fc.oneof(leaf, graphs, graphs)), (state) => {
       const { bytes, fault } = sliced(state);
       expect(fault).toBeUndefined();

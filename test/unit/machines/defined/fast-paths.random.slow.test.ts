@@ -149,7 +149,7 @@ test('the check of a state refuses, reports and separates the same flat rows', a
   await fc.assert(holds, RUNS);
 });
 
-test('changes do the same from their bytes as from their list, also after a malformed list', async () => {
+test('changes do the same from bytes as from a list, also after a malformed list', async () => {
   const create = () => ({ map: new Map(), large: new LargeMap(), set: new Set(), list: [] });
   const holds = fc.property(fc.array(fc.tuple(text, fields), { minLength: 1 }), (rows) => {
     const command = ({ large, list, map, set }: Untyped) => {

@@ -32,7 +32,7 @@ function change(state, [action, n]) {
 const rowsOf = ({ table }) => ('n' in table ? [table] : [...table.values()]).map(textOf);
 const textOf = (row) => JSON.stringify(row);
 
-test('the rows before a step and its new rows equal the rows after it and its old rows', async () => {
+test('the rows before a step and its new rows equal those after it and its old rows', async () => {
   const steps = fc.array(fc.array(fc.tuple(fc.nat(6), fc.nat(59)), { maxLength: 5 }));
   await fc.assert(
     fc.property(fc.constantFrom(...FRESH), steps, (fresh, all) => {
