@@ -1,7 +1,7 @@
 // A job that leaves a trace of each run.
 export function startJobs(cluster) {
   cluster.every('trace', 200, async (dueAt) => {
-    await cluster.machines.tickets.ran(dueAt);
+    await cluster.machines.tickets.ran(dueAt.getTime());
     await cluster.keys('jobs').set('trace', 'first edition');
   });
 }
