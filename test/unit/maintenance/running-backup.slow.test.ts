@@ -144,7 +144,7 @@ describe('a backup into a stream that fails', () => {
     ];
     for (const create of streams) await expect(node.backup(create())).rejects.toBe(error);
     await expect(node.backup(hanging().end())).rejects.toThrow('has ended already');
-    await expect(node.backup(hanging().destroy())).rejects.toThrow('Premature close');
+    await expect(node.backup(hanging().destroy())).rejects.toThrow('destroyed stream');
   });
 
   test('raises no uncaught exception after the call was refused for another reason', async () => {
