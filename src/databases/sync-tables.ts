@@ -92,7 +92,8 @@ export async function assembleStream(
   const { signal } = new AbortController();
   const hasZeroDates = isMysql && 'connect' in options.to && !isMysqlDatabase(options.to);
   const onZeroDate = hasZeroDates ? warnOfZeroDates(logger) : undefined;
-  const converters = { tables, convertsKeys: sink instanceof SqlSink, onZeroDate };
+  const shownZone = sink instanceof SqlSink ? sink.shownZone.bind(sink) : undefined;
+  const converters = { tables, convertsKeys: sink instanceof SqlSink, onZeroDate, shownZone };
   const isSwept = options.deletes !== 'keep';
   const naming = { name: options.name, isAll: all !== undefined };
   // With `deletes: 'keep'`, rows that the source has deleted may stay anyway.

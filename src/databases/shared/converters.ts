@@ -24,7 +24,8 @@ export type ConvertValue = (value: string, column: ConvertedColumn) => ColumnVal
 
 /**
  * A name, a function, or a time zone. `{ zone: 'Europe/Berlin' }` turns an instant into its local
- * time there, and a local time into its instant. A key takes only `uuid`, `swappedUuid` and `asIs`.
+ * time there, and a local time into its instant. For a `timestamptz`, a `timestamp` of MariaDB or
+ * MySQL is the local time that its server shows. A key takes only `uuid`, `swappedUuid` and `asIs`.
  */
 export type Converter = ConverterName | { readonly zone: string } | ConvertValue;
 
@@ -73,6 +74,11 @@ export interface ConversionRules {
   readonly convertsKeys: boolean;
   /** Is told of each zero date that becomes null. Undefined if zero dates stay. */
   readonly onZeroDate: ((column: ConvertedColumn) => void) | undefined;
+  /**
+   * For an instant that applications know only as a local time, returns the zone in which the
+   * source shows it. `{ zone }` then converts that local time.
+   */
+  readonly shownZone?: ((column: ConvertedColumn) => string | undefined) | undefined;
 }
 
 type ColumnConverter = readonly [ConvertedColumn, ConvertValue];
@@ -132,8 +138,11 @@ export function comparableConverters({
     .sort();
 }
 
-function functionOf(converter: Converter | undefined): ConvertValue | undefined {
-  if (typeof converter === 'object') return zoneConverter(converter.zone);
+function functionOf(
+  converter: Converter | undefined,
+  shownZone: string | undefined,
+): ConvertValue | undefined {
+  if (typeof converter === 'object') return zoneConverter(converter.zone, shownZone);
   if (typeof converter !== 'string') return converter;
   return converter === 'asIs' ? undefined : NAMED_CONVERTERS[converter];
 }
@@ -145,18 +154,20 @@ export type ConvertedRows = Required<Pick<Batch, 'changes'>> & {
 export class RowConverter {
   readonly #tables = new Map<string, readonly ColumnConverter[]>();
 
-  constructor({ onZeroDate, tables }: ConversionRules, shapes: readonly TableShape[]) {
+  constructor({ onZeroDate, shownZone, tables }: ConversionRules, shapes: readonly TableShape[]) {
     const forDates = onZeroDate && nullForZeroDate(onZeroDate);
     for (const shape of shapes) {
       const table = tables.find(({ name }) => name === shape.name) ?? {};
       const columns = shape.columns.filter(({ name }) => !shape.key.includes(name));
       const converters = columns.flatMap(({ name, type }): ColumnConverter[] => {
-        const found = functionOf(chooseConverter(table, name, false)?.converter);
+        const column = { table: shape.name, name, type };
+        const chosen = chooseConverter(table, name, false)?.converter;
+        const found = functionOf(chosen, shownZone?.(column));
         const converter = withFallback(
           found,
           /^(date|timestamp)/.test(type) ? forDates : undefined,
         );
-        return converter === undefined ? [] : [[{ table: shape.name, name, type }, converter]];
+        return converter === undefined ? [] : [[column, converter]];
       });
       if (converters.length > 0) this.#tables.set(shape.name, converters);
     }

@@ -29,11 +29,16 @@ export function isZone(zone: unknown): boolean {
   }
 }
 
-/** An instant has an offset, or comes from a `timestamp` of MariaDB or MySQL, in UTC. */
+/**
+ * An instant has an offset, or comes from a `timestamp` of MariaDB or MySQL, in UTC. With
+ * `shownZone`, it stands for its local time in that zone.
+ */
 export function zoneConverter(
   zone: string,
+  shownZone?: string,
 ): (value: string, column: { readonly type: string }) => string {
   const offsetAt = offsetsOf(zone);
+  const shownOffsetAt = isZone(shownZone) ? offsetsOf(String(shownZone)) : undefined;
   return (value, { type }) => {
     if (/^(-?infinity$|0000-00-00)/.test(value)) return value;
     const moment = momentIn(value);
@@ -42,15 +47,18 @@ export function zoneConverter(
     if (moment === undefined || Number.isNaN(ms) || !textOf(ms, '').startsWith(moment.date)) {
       throw new Error(`${value} is not a time in the years 1 to 9999`);
     }
-    if (type === 'timestamptz' || HAS_OFFSET.test(value)) {
+    if (shownZone === undefined && (type === 'timestamptz' || HAS_OFFSET.test(value))) {
       return textOf(ms + offsetAt(ms), moment.fraction);
     }
+    const local = ms + (shownOffsetAt?.(ms) ?? 0);
     // A local time that occurs twice, when the clocks go back, is taken for the first one.
-    const offset = [ms - DAY_MS, ms + DAY_MS]
+    const offset = [local - DAY_MS, local + DAY_MS]
       .map(offsetAt)
-      .find((each) => offsetAt(ms - each) === each);
-    if (offset === undefined) throw new Error(`the clocks in ${zone} have skipped ${value}`);
-    return `${textOf(ms - offset, moment.fraction)}+00:00`;
+      .find((each) => offsetAt(local - each) === each);
+    if (offset === undefined) {
+      throw new Error(`the clocks in ${zone} have skipped ${textOf(local, moment.fraction)}`);
+    }
+    return `${textOf(local - offset, moment.fraction)}+00:00`;
   };
 }
 

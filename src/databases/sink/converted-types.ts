@@ -25,8 +25,11 @@ const RESULTS: Readonly<Record<ConverterName, string | undefined>> = {
 function resultOf(column: SourceColumn, target: DialectName): string | undefined {
   const { converter, isKey } = column;
   const type = baseTypeOf(column);
-  if (typeof converter === 'object' && type.startsWith('timestamp'))
+  if (typeof converter === 'object' && type.startsWith('timestamp')) {
+    // Here a `timestamp` of MariaDB or MySQL is a local time too; see `time-meanings.ts`.
+    if (column.dialect === 'mysql' && target === 'postgres') return INSTANT;
     return /^timestamptz| with time zone/.test(type) ? 'timestamp' : INSTANT;
+  }
   if (typeof converter !== 'string') return undefined;
   const result = RESULTS[converter];
   // These converters keep text as it is. Only PostgreSQL converts a key.

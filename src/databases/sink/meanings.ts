@@ -1,15 +1,17 @@
 // Keeps a target from giving a value another meaning. Only the application knows what its values
 // mean, and `verify` cannot tell: the target reads them in the same way when it compares them.
 import type { Change, RejectedRow } from '../../contracts/index.ts';
-import type { MixedChange } from '../shared/converters.ts';
-import type { Misreading, SinkDialect } from './dialect.ts';
+import type { ConvertedColumn, MixedChange } from '../shared/converters.ts';
+import type { SinkDialect } from './dialect.ts';
 import type { Introspection } from './introspect.ts';
-import { baseTypeOf, type SourceColumn, type StoredColumn, type TargetColumn } from './schema.ts';
+import { baseTypeOf, type StoredColumn, type TargetColumn } from './schema.ts';
+import { findTimeProblem, timePairOf } from './time-meanings.ts';
 
 /** Returns an objection for each ambiguous pair of types, with all columns that have it. */
 export function checkMeanings<Column extends StoredColumn>(
   dialect: SinkDialect<Column>,
   { source, tables }: Introspection<Column>,
+  hasRun = false,
 ): readonly string[] {
   const columnsByProblem = new Map<string, string[]>();
   for (const { columns, name } of tables) {
@@ -21,8 +23,9 @@ export function checkMeanings<Column extends StoredColumn>(
       columnsByProblem.set(problem, names);
     }
   }
+  const step = hasRun ? ' (after an upgrade, see docs/upgrading.md#code-for-tables)' : '';
   return [...columnsByProblem].map(
-    ([problem, names]) => `${dialect.label}: for ${names.join(', ')}, ${problem}`,
+    ([problem, names]) => `${dialect.label}: for ${names.join(', ')}, ${problem}${step}`,
   );
 }
 
@@ -31,15 +34,10 @@ function findProblem<Column extends StoredColumn>(
   column: TargetColumn<Column>,
   zone: string | undefined,
 ): string | undefined {
+  const times = timePairOf(dialect, column);
+  if (times !== undefined) return findTimeProblem(times, column.from, zone);
   const { converter, isKey } = column.from;
-  const [before, after] = [hasZone(column.from), dialect.hasZone?.(column)];
-  const areTimes = before !== undefined && after !== undefined;
-  if (typeof converter === 'object' && areTimes && before === after) {
-    const fact = `both types have ${before ? 'a' : 'no'} zone, so { zone } would move each time`;
-    return `${fact}; give only the other columns that converter`;
-  }
-  const found =
-    areTimes && before !== after ? misreadTime(before, zone) : dialect.findMisreading?.(column);
+  const found = dialect.findMisreading?.(column);
   const isUuid = converter === 'uuid' || converter === 'swappedUuid';
   if (isKey && isUuid && found?.takesUuidKeys !== true) {
     if (baseTypeOf(column.from) === 'bytea') return "a key takes a UUID only in PostgreSQL's uuid";
@@ -51,32 +49,15 @@ function findProblem<Column extends StoredColumn>(
   return `the target would read ${found.reads}; ${remedy}, with ${accept}`;
 }
 
-/** Returns undefined unless every value is a date with a time. */
-function hasZone(column: SourceColumn): boolean | undefined {
-  const type =
-    column.dialect === 'postgres' || column.dialect === 'mysql' ? baseTypeOf(column) : '';
-  return type.startsWith('timestamp') ? /^timestamptz| with time zone/.test(type) : undefined;
-}
-
-/**
- * Times travel in UTC, which is what the application sees only if its server is in UTC. Drivers
- * read and write a local time in the zone of their process, whatever zone the server has.
- */
-function misreadTime(isInstant: boolean, zone: string | undefined): Misreading | undefined {
-  const other = zone ?? zoneOfProcess();
-  if (other === undefined) return undefined;
-  const reading = isInstant ? 'an instant as its time in UTC' : 'a local time as a time in UTC';
-  const owner = zone === undefined ? "this process's" : "the source's";
-  return {
-    reads: `${reading}, but ${owner} time zone is ${other}`,
-    answers: "the application's zone, as in { zone: 'Europe/Berlin' }",
-  };
-}
-
-/** Undefined for UTC. A zone such as that of London equals UTC in one season. */
-function zoneOfProcess(): string | undefined {
-  const isUtc = [0, 6].every((month) => new Date(2025, month).getTimezoneOffset() === 0);
-  return isUtc ? undefined : (new Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'not UTC');
+/** See `ConversionRules.shownZone`. */
+export function findShownZone<Column extends StoredColumn>(
+  dialect: SinkDialect<Column>,
+  { byName, source }: Introspection<Column>,
+  { name, table }: ConvertedColumn,
+): string | undefined {
+  const column = byName.get(table)?.columns.find((each) => each.source === name);
+  const isShown = column !== undefined && timePairOf(dialect, column)?.from === 'shown';
+  return isShown ? (source.catalog?.zone ?? 'UTC') : undefined;
 }
 
 export interface SortedChanges {

@@ -17,6 +17,7 @@ import type {
   StreamPosition,
 } from '../../contracts/index.ts';
 import { CoxswainError } from '../../errors.ts';
+import type { ConvertedColumn } from '../shared/converters.ts';
 import type { PackedBatch } from '../shared/packed-rows.ts';
 import { keyRow, rejectedRows } from '../shared/rejected-rows.ts';
 import { planSteps, withConstants } from '../shared/steps.ts';
@@ -36,7 +37,7 @@ import {
 } from './introspect.ts';
 import { findLeftBehind, type LeftTable } from './left-behind.ts';
 import { refuseSameNames, sourceTables } from './match-table.ts';
-import { checkMeanings, refuseMixedValues } from './meanings.ts';
+import { checkMeanings, findShownZone, refuseMixedValues } from './meanings.ts';
 import { type OwnershipFacts, refuseCutOver, refuseForeignRows } from './ownership.ts';
 import { checkConstraints, checkRivals, checkSharedKeys, checkTables } from './preflight.ts';
 import { planRefills } from './refill.ts';
@@ -134,8 +135,13 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       ...this.#brokenConstraints,
       ...rivals,
       ...checkTables(dialect, this.#schema),
-      ...checkMeanings(dialect, this.#schema),
+      ...checkMeanings(dialect, this.#schema, facts.stored !== undefined),
     ];
+  }
+
+  /** See `ConversionRules.shownZone`. It is known after `prepare`. */
+  shownZone(column: ConvertedColumn): string | undefined {
+    return this.#schema && findShownZone(this.#dialect, this.#schema, column);
   }
 
   /** A replica runs no cascades. */
