@@ -62,6 +62,23 @@ describe.skipIf(!has('mysql', 'postgres'))('text that ignores case only in the s
     expect(await to.rows('select id from b')).toEqual(['3']);
   });
 
+  test('includes an enum that has become text, but not one that is still an enum', async () => {
+    const table = (name, type) => `create table ${name} (id int primary key, role ${type})`;
+    const [a, b] = ['a', 'b'].map((name) => table(name, "enum('user', 'admin')"));
+    const from = await open('mysql', `${a}; ${b}; insert into a values (1, 'user')`);
+    const own = `create type kind as enum ('user', 'admin'); ${table('b', 'kind')}`;
+    const to = await open('postgres', own);
+    const sync = await streams.start(from, to, 'all', { createTables: true });
+    await sync.caughtUp();
+    const findings = await findingsOf(sync);
+    expect(findings.map(({ name }) => name)).toContain('collation');
+    expect(findings.map(({ message }) => message).join()).toContain('in 1 of its columns');
+    for (const finding of findings) await to.run(statementOf(finding));
+    await sync.cutOver({ quietMs: 0 });
+    expect(await to.rows("select id from a where role = 'USER'")).toEqual(['1']);
+    await expect(to.run("insert into a values (2, 'guest')")).rejects.toThrow('check');
+  });
+
   test('is no finding if the source distinguishes case, or the target has no text', async () => {
     const table = (one, other) => `create table t (id int primary key, a ${one}, b ${other})`;
     const from = await open('mysql', table('text collate utf8mb4_bin', 'char(36)'));

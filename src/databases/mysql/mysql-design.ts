@@ -112,9 +112,7 @@ function columnOf(row: SqlRows[number]): ColumnDesign {
     attributes: `${type}${text}${isNullable === '1' ? '' : ' not'} null`,
     isStamped: /on update/i.test(`${extra}`),
     isRequired: isNullable !== '1',
-    collation: collation
-      ? { sql: collation, isLoose: collation.endsWith('_ci') && !/^(enum|set)/.test(`${type}`) }
-      : undefined,
+    collation: collation ? { sql: collation, isLoose: collation.endsWith('_ci') } : undefined,
     members: membersOf(`${type}`),
   };
 }
