@@ -334,3 +334,17 @@ test('a transaction waits as a whole for a namespace that is no longer replicate
   await pass();
   expect([hub.get('k'), hub.get('k', 'shelf')]).toEqual([1, 1]);
 });
+
+test('a transaction still waits if only one of its namespaces is granted again', async () => {
+  const { grant, hub, laptop, pass } = await openLaptop();
+  const names = ['drafts/a', 'submitted/a'];
+  laptop.engine.pause();
+  await setAll(laptop, 1, ...names);
+  await grant([], ALL);
+  laptop.engine.resume();
+  await pass();
+  await grant(['drafts'], ['notes', 'submitted']);
+  expect(getAll(hub, ...names)).toEqual([undefined, undefined]);
+  await grant(ALL);
+  expect([getAll(hub, ...names), laptop.status().state]).toEqual([[1, 1], 'current']);
+});
