@@ -4,7 +4,7 @@ import { idOf } from '../../conflicts/internal.ts';
 import type { Write } from '../../kv/index.ts';
 import { DISCARD } from '../../kv/internal.ts';
 import type { Version } from '../../versions/index.ts';
-import { conflictRecords, conflictsOf } from '../conflict-records/stored-conflict.ts';
+import { conflictRecords, conflictsOf, RESTORE } from '../conflict-records/stored-conflict.ts';
 import {
   absenceOf,
   type HubFields,
@@ -77,7 +77,7 @@ function recordOf(source: Version, target: Version): Version {
   const { key, namespace } = source;
   const type = 'concurrentModification';
   const conflict = { id: idOf(target, source), type, namespace, key, source, target } as const;
-  const record = { conflict, outcome: 'source', by: 'restore', reason: REASON } as const;
+  const record = { conflict, outcome: 'source', by: RESTORE, reason: REASON } as const;
   const content = conflictRecords().encode(record);
   return { ...source, namespace: conflictsOf(namespace), labels: {}, content };
 }

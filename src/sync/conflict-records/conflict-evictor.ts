@@ -1,5 +1,8 @@
 // Keeps the records of resolved conflicts within their bounds. Records that lost nothing go first.
 // Removing any other one removes the last copy of a write, so the same transaction counts it.
+//
+// The records of what a restored hub has lost are outside these bounds. They come all at once,
+// before anyone can read them, and each only takes the place of a value that the device had.
 
 import {
   type KeyCondition,
@@ -14,7 +17,7 @@ import { siteNameOf } from '../../versions/index.ts';
 import type { WorkPause } from '../common/work-slices.ts';
 import { METADATA_NAMESPACE } from '../protocol/index.ts';
 import { withSuffix } from './derived-name.ts';
-import { conflictRecords, conflictsOf, isOpenOutcome } from './stored-conflict.ts';
+import { conflictRecords, conflictsOf, isOpenOutcome, RESTORE } from './stored-conflict.ts';
 
 export interface EvictorOptions {
   readonly proposer: KvProposer;
@@ -58,9 +61,16 @@ export class ConflictEvictor {
   readonly #options: EvictorOptions;
   /** The bytes that may be added before the superseded records are measured again. */
   #slackBytes = 0;
+  /** The number of records outside the bounds, at the last scan. */
+  #exempt = 0;
 
   constructor(options: EvictorOptions) {
     this.#options = options;
+  }
+
+  /** The number of records that the namespace may have, with those that are never evicted. */
+  get capacity(): number {
+    return this.#options.maxConflicts + this.#exempt;
   }
 
   async evicted(): Promise<{ readonly counts: Map<string, number>; readonly revision: number }> {
@@ -73,9 +83,10 @@ export class ConflictEvictor {
   /** Returns false if there is room for `count` more records already, or none can be made. */
   async makeRoom(count: number): Promise<boolean> {
     const { maxConflicts } = this.#options;
+    const before = this.capacity;
     const { resolved, size } = await this.#scan();
-    const missing = size + count - maxConflicts;
-    if (missing <= 0 || resolved.length === 0) return false;
+    const missing = size + count - this.capacity;
+    if (missing <= 0 || resolved.length === 0) return this.capacity > before;
     const lossless = resolved.filter(({ loserWith }) => loserWith === undefined);
     const losers = resolved.filter(({ loserWith }) => loserWith !== undefined);
     const share = Math.ceil(maxConflicts * SHARE);
@@ -126,12 +137,17 @@ export class ConflictEvictor {
     const records = new KvClient({ proposer: this.#options.proposer, namespace, codec });
     const resolved: ResolvedRecord[] = [];
     let size = 0;
+    let exempt = 0;
     for await (const { content, createdAt, key, revision } of records.list()) {
       size++;
       await this.pause?.(RECORD_BYTES);
       // A conflict that cannot be decoded may be open.
       if (content === undefined || isOpenOutcome(content.record.outcome)) continue;
-      const { conflict, decidedAt, isLossless } = content.record;
+      const { by, conflict, decidedAt, isLossless } = content.record;
+      if (by === RESTORE && decidedAt !== undefined) {
+        exempt++;
+        continue;
+      }
       resolved.push({
         condition: { namespace, key, revision },
         loserWith: isLossless === true ? undefined : siteNameOf(conflict.source.stamp.dot.site),
@@ -139,6 +155,7 @@ export class ConflictEvictor {
         bytes: decidedAt === undefined ? 0 : content.length,
       });
     }
+    this.#exempt = exempt;
     const revisionOf = ({ condition }: ResolvedRecord) => Number(condition.revision);
     resolved.sort((a, b) => a.decidedAt - b.decidedAt || revisionOf(a) - revisionOf(b));
     return { size, resolved };

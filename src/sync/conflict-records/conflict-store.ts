@@ -53,7 +53,8 @@ import {
 export interface ConflictStoreOptions<V> extends KvClientOptions<V> {
   /**
    * The maximum number of conflicts to keep, open and resolved together. At the limit, resolved
-   * ones are evicted: first those that lost nothing, then the oldest. Default 10 000.
+   * ones are evicted: first those that lost nothing, then the oldest. Default 10 000. The records
+   * of what a restored hub has lost count neither here nor for `maxConflictBytes`.
    */
   readonly maxConflicts?: number;
   /**
@@ -250,7 +251,7 @@ export class ConflictStore<V> {
       throw new CoxswainError('ERR_QUEUE_FULL', message, { outcome: 'not-applied' });
     }
     // The condition counts the conflicts before the transaction.
-    return [...same, { namespace: this.#namespace, fewerThan: maxConflicts - count + 1 }];
+    return [...same, { namespace: this.#namespace, fewerThan: this.#evictor.capacity - count + 1 }];
   }
 
   /**

@@ -65,6 +65,8 @@ export interface ConflictRecord {
 
 /** The author of a decision between equal contents. */
 export const EQUAL_CONTENTS = 'equal-contents';
+/** The author of the records in which a device keeps what its restored hub has lost. */
+export const RESTORE = 'restore';
 
 /** Returns the namespace that holds the conflict records for `namespace`. */
 export function conflictsOf(namespace: string): string {

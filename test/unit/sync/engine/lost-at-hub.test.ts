@@ -114,3 +114,33 @@ test('a device follows its hub although it has room for few of the records', asy
   });
   expect([till.machine.siteLog.sizeOf('prices'), till.status().state]).toEqual([2, 'current']);
 });
+
+test.each([{ maxConflicts: 20 }, { maxConflictBytes: 2000 }])(
+  'no lost value is evicted, and later conflicts still have room: %j',
+  async (receiver) => {
+    const { connect, hub, lostValues, pass, restore, till } = await openShop({ receiver });
+    await connect();
+    const setMany = (keys, value) =>
+      Promise.all(Array.from({ length: 100 }, (_, at) => keys.set(`new-${at}`, value)));
+    const restored = await restore({
+      before: async () => {
+        await setMany(hub.keys('prices'), 'lost');
+        await pass();
+      },
+    });
+    expect(Object.keys(await lostValues())).toHaveLength(103);
+    await restored.engine.devices.update('till', ALL);
+    await pass();
+    till.engine.pause();
+    await setMany(till.keys('prices'), 'till');
+    await pass();
+    await setMany(restored.keys('prices'), 'hub');
+    till.engine.resume();
+    await pass(70_000);
+    expect([till.get('new-99', 'prices'), till.status().state]).toEqual(['hub', 'current']);
+    expect(Object.keys(await lostValues())).toHaveLength(103);
+    expect(till.machine.siteLog.sizeOf('prices.conflicts')).toBeLessThanOrEqual(
+      103 + (receiver.maxConflicts ?? 100),
+    );
+  },
+);
