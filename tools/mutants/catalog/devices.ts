@@ -79,7 +79,7 @@ export const DEVICES: readonly Mutant[] = fromRows('docs/guide/devices.md', [
     'widened-grant-keeps-the-copy-whole',
     'a hub believes that it has the writes which it dropped under a read-only grant',
     'src/sync/protocol/formats/peer-record.ts',
-    'isRescan && !hasGap',
+    'isRescan && gaps.length === 0',
     'isRescan',
   ],
 ]);

@@ -2,8 +2,9 @@
 // without its record a write that has lost would exist at no other site.
 //
 // A record travels like a version: with its transaction, or before the first page of a scan. After
-// an upgrade or a change of grants, a site asks for all records once. A hub sends a record only to
-// the devices that have written its sides, and gets it back from those after a restore.
+// an upgrade, a site asks for all records once, and likewise for those of a namespace that has
+// become shared or writable. A hub sends a record only to the devices that have written its sides.
+// It gets the record back only after a restore, because it may have erased that record.
 import { type SiteLog, siteNameOf, type Version } from '../../../versions/index.ts';
 import { BatchBudget } from '../formats/batch-budget.ts';
 import type { Checkpoint } from '../formats/checkpoint.ts';
@@ -16,21 +17,25 @@ export class SentLosers {
   readonly #reader: LoserReader | undefined;
   readonly #peer: string;
   readonly #isForHub: boolean;
+  /** The records that the peer has sent after this revision came from its present epoch. */
+  readonly #echoesAfter: number;
   /** Set if the peer is a device. */
   readonly #writer: string | undefined;
   /** The namespaces of records, sorted. */
   readonly namespaces: readonly string[];
 
   constructor(
-    { log, losers }: SyncMetadata,
+    metadata: SyncMetadata,
     { access, readOnly, site, takesLosers }: SiteHeader,
     shared: readonly string[],
   ) {
-    const reader = takesLosers ? losers : undefined;
-    this.#log = log;
+    const reader = takesLosers ? metadata.losers : undefined;
+    this.#log = metadata.log;
     this.#reader = reader;
     this.#peer = siteNameOf(site);
     this.#isForHub = readOnly !== undefined;
+    const origin = this.#isForHub ? metadata.recordOf(this.#peer).record?.origin : undefined;
+    this.#echoesAfter = origin?.site === site ? origin.since : Infinity;
     this.#writer = access && this.#peer;
     this.namespaces = reader ? shared.map((each) => reader.recordsOf(each)).sort() : [];
   }
@@ -45,10 +50,12 @@ export class SentLosers {
     return this.#reader?.toSend(version, { notVia, writer: this.#writer });
   }
 
-  /** Begins a scan of the records that were written after `since`, if there may be any. */
-  scanAfter(since: number): Pick<Checkpoint, 'losers'> {
+  /** Begins a scan of records, if there may be any. See `LoserScan`. */
+  scanAfter(since: number, whole: readonly string[]): Pick<Checkpoint, 'losers'> {
     const namespace = this.namespaces.find((each) => this.#log.sizeOf?.(each) !== 0);
-    return namespace === undefined ? {} : { losers: { namespace, afterKey: '', since } };
+    if (namespace === undefined) return {};
+    const scan = { namespace, afterKey: '', since };
+    return { losers: since > 0 && whole.length > 0 ? { ...scan, whole } : scan };
   }
 
   /** Continues the checkpoint's scan of records, if it has one. */
@@ -59,13 +66,15 @@ export class SentLosers {
     const { losers: scan, ...rest } = checkpoint;
     if (scan === undefined) return { versions: [], next: checkpoint };
     const budget = new BatchBudget(limits);
-    const filter = { writer: this.#writer };
+    const whole = new Set(scan.whole?.map((each) => this.#reader?.recordsOf(each)));
     const versions: Version[] = [];
     for (const namespace of this.namespaces.filter((each) => each >= scan.namespace)) {
       let afterKey = namespace === scan.namespace ? scan.afterKey : '';
+      const since = whole.has(namespace) ? 0 : scan.since;
       for (const stored of this.#log.behind(namespace, afterKey)) {
-        const sent =
-          stored.revision > scan.since ? this.#reader?.toSend(stored, filter) : undefined;
+        const notVia = stored.revision > this.#echoesAfter ? this.#peer : undefined;
+        const filter = { notVia, writer: this.#writer };
+        const sent = stored.revision > since ? this.#reader?.toSend(stored, filter) : undefined;
         if (sent && !budget.tryAdd([sent])) {
           return { versions, next: { ...rest, losers: { ...scan, namespace, afterKey } } };
         }

@@ -22,6 +22,8 @@ export interface Scan {
 /** The progress through the conflict records that were written after the revision `since`. */
 export interface LoserScan extends Scan {
   readonly since: number;
+  /** The namespaces of keys whose earlier records are needed too, sorted. */
+  readonly whole?: readonly string[] | undefined;
 }
 
 export interface Checkpoint {
@@ -68,7 +70,9 @@ export function withRescan(checkpoint: Checkpoint): Checkpoint {
 export function isSameCheckpoint(a: Checkpoint | undefined, b: Checkpoint | undefined): boolean {
   if (a === undefined || b === undefined) return a === b;
   const isSame = isSameCursor(a.cursor, b.cursor) && isSameScan(a.scan, b.scan);
-  return isSame && isSameScan(a.losers, b.losers) && isSameSet(a.namespaces, b.namespaces);
+  const hasSameLosers =
+    isSameScan(a.losers, b.losers) && isSameSet(a.losers?.whole ?? [], b.losers?.whole ?? []);
+  return isSame && hasSameLosers && isSameSet(a.namespaces, b.namespaces);
 }
 
 export function isSameCursor(a: LogCursor, b: LogCursor): boolean {

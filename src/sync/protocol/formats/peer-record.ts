@@ -58,20 +58,30 @@ export function checkpointOf(
   device?: { mayWrite(namespace: string): boolean },
 ): Checkpoint | undefined {
   if (reached === undefined) return undefined;
-  const { forks = 0, grantedAt, hasLines, hasLosers, skipped } = reached;
+  const { forks = 0, grantedAt, hasLines, hasLosers, skipped = [] } = reached;
   const { losers, ...checkpoint } = reached.checkpoint;
   // A checkpoint from before the news of a fork has copied no namespace.
   if (forks < (now.forks ?? 0)) return { cursor: checkpoint.cursor, namespaces: [] };
   // Release 0.6 has sent no knowledge, and may have left deleted keys behind.
   const isUpgraded = now.hasLines === true && hasLines !== true;
   const isValid = !isUpgraded && grantedAt === now.grantedAt;
+  const gaps = isValid ? [] : skipped.filter((namespace) => device?.mayWrite(namespace) ?? true);
   // The cursor may have passed losers that were not sent, or that the grants did not let in.
-  const pending = isValid && hasLosers ? losers : ALL_LOSERS;
+  const pending = hasLosers ? losersWith(reached.checkpoint, gaps) : ALL_LOSERS;
   const owed = now.hasLosers && pending && { losers: pending };
   if (isValid) return losers || owed ? { ...checkpoint, ...owed } : reached.checkpoint;
   const { isRescan, ...scanning } = withRescan(checkpoint);
-  const hasGap = skipped?.some((namespace) => device?.mayWrite(namespace) ?? true);
-  return { ...scanning, ...(isRescan && !hasGap && { isRescan }), ...owed };
+  return { ...scanning, ...(isRescan && gaps.length === 0 && { isRescan }), ...owed };
+}
+
+/** Asks for the records of `gaps` too, and for no others: this site may have erased those. */
+function losersWith(
+  { cursor, losers }: Checkpoint,
+  gaps: readonly string[],
+): LoserScan | undefined {
+  if (gaps.length === 0) return losers;
+  const whole = [...new Set([...(losers?.whole ?? []), ...gaps])].sort();
+  return { ...ALL_LOSERS, since: losers?.since ?? cursor.revision, whole };
 }
 
 export function keyOfPeer(site: string): string {

@@ -209,6 +209,63 @@ test.each([
   expect([restored.get('k'), await losersAt(restored)]).toEqual(['winner k', ['till k']]);
 });
 
+test('a scan of a device returns a record to its restored hub', async () => {
+  const { connect, hub, image, pass, start, till, winner, world: on } = await loseAtHub();
+  await connect();
+  await on.value(hub.engine.close());
+  for (const site of [till, winner]) await compact(site);
+  const restored = await start(image);
+  await pass(70_000);
+  expect(await losersAt(restored)).toEqual(['till k']);
+});
+
+/** Deletes the key and its records, and purges them. */
+async function eraseAt(hub, pass) {
+  await hub.keys().delete('k');
+  for (const { id } of await recordsAt(hub)) await hub.keys('shop.conflicts').delete(id);
+  await pass();
+  await hub.proposer.propose({ type: 'erase' });
+  await hub.purgeTombstones();
+}
+
+const mayWrite = (...namespaces) => ({
+  grants: [
+    { may: 'read', namespaces: ['*'] },
+    { may: 'write', namespaces },
+  ],
+});
+
+test('a device does not return a record that its hub has erased', async () => {
+  const { connect, hub, pass, till } = await loseAtHub();
+  await connect();
+  await eraseAt(hub, pass);
+  for (const namespace of ['prices', 'shop']) {
+    await hub.engine.devices.update('till', mayWrite(namespace));
+    await pass();
+  }
+  expect([await losersAt(hub), till.status().state]).toEqual([[], 'current']);
+});
+
+test.each([
+  ['another namespace becomes writable', [mayWrite('prices', 'shop')]],
+  ['another namespace is shared', [{ grants: mayWrite('shop').grants.slice(1) }, mayWrite('shop')]],
+])('a device does not send its own record again when %s', async (_, changes) => {
+  const { hub, openTill, pass, world: on } = await openHub();
+  const till = await openTill({ peers: [onDemand('hub')] });
+  await loseAtHome(till, hub, { on });
+  till.engine.removePeer('hub');
+  till.engine.addPeer({ site: 'hub', addresses: ['hub'] });
+  await pass();
+  expect(await losersAt(hub)).toEqual(['till k']);
+  await eraseAt(hub, pass);
+  for (const grants of changes) {
+    await hub.engine.devices.update('till', grants);
+    await till.keys().set('other', grants);
+    await pass();
+  }
+  expect([await losersAt(hub), till.status().state]).toEqual([[], 'current']);
+});
+
 test('a writer that may no longer read the namespace gets no record', async () => {
   const { connect, hub, till, world: on } = await loseAtHub();
   await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['prices'] }] });
