@@ -50,3 +50,26 @@ test('they also count while the hub does not know the secret', async () => {
   await pass(70_000);
   expect(till.status()).toMatchObject({ state: 'refused', unsent: 2 });
 });
+
+test('the doubt outlasts a restart without a network, and ends with the next sync', async () => {
+  const { openTill, pass, till, world } = await openShop();
+  async function restartOffline(site) {
+    const machine = await site.image();
+    await world.value(site.engine.close());
+    world.lines.heal();
+    world.lines.cut('hub');
+    const next = await openTill({ machine });
+    await pass();
+    return next;
+  }
+  world.lines.onRequest = () => {
+    throw new CoxswainError('ERR_PEER_REFUSED', 'the secret is unknown');
+  };
+  await pass(70_000);
+  const doubting = await restartOffline(till);
+  expect(doubting.status().unsent).toBe(2);
+  world.lines.heal();
+  await pass(70_000);
+  expect(doubting.status()).toMatchObject({ state: 'current', unsent: 0 });
+  expect((await restartOffline(doubting)).status().unsent).toBe(0);
+});
