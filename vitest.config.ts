@@ -109,6 +109,8 @@ export default defineConfig({
       test: { name, ...test },
     })),
     ...(process.env['CI'] ? { reporters: [slowestFiles, 'default'] } : {}),
+    // With that cache, Vitest skips the plugins that compile the sources, and tests stale code.
+    fsModuleCache: false,
     setupFiles: 'test/support/setup.ts',
     // One core less than there are would leave half of a small machine idle.
     maxWorkers: '100%',
