@@ -296,7 +296,9 @@ describe('a host', () => {
     };
     const files = HOSTS;
     writeFileSync(join(packed.host, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
-    expect(compileHost()).toBe('');
+    // OpenFeature's own declarations have this error beside the types of Node.js 26.
+    const foreign = /^node_modules\/@openfeature\/.* 'EventMap<\[never\]>'\.\n( .*\n)*/;
+    expect(compileHost().replace(foreign, '')).toBe('');
   });
 
   it('exports machines, clusters and clients with `declaration: true`', () => {
