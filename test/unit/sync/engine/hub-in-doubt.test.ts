@@ -2,6 +2,7 @@
 import { CoxswainError } from 'coxswain';
 import { expect, test } from 'vitest';
 import { metadataWrite } from '../../../../src/sync/common/metadata-keys.ts';
+import { keyOfStatus, storedStatus } from '../../../../src/sync/peers/stored-status.ts';
 import { openHub } from '../../../support/sync/open-hub.ts';
 
 /** The till has delivered two orders, of which the image of its hub has one. */
@@ -72,4 +73,22 @@ test('the doubt outlasts a restart without a network, and ends with the next syn
   await pass(70_000);
   expect(doubting.status()).toMatchObject({ state: 'current', unsent: 0 });
   expect((await restartOffline(doubting)).status().unsent).toBe(0);
+});
+
+test('a member without contact to the hub ends its doubt when the stored status does', async () => {
+  const { openTill, pass, till, world } = await openShop();
+  const machine = await till.image();
+  await world.value(till.engine.close());
+  world.lines.cut('hub');
+  const member = await openTill({ machine });
+  const stored = storedStatus(machine.siteLog, 'hub');
+  const unsentWith = async (status) => {
+    const writes = [metadataWrite(keyOfStatus('hub'), status)];
+    await member.proposer.propose({ type: 'write', writes });
+    await pass();
+    return member.status().unsent;
+  };
+  expect([await unsentWith({ ...stored, isInDoubt: true }), await unsentWith(stored)]).toEqual([
+    2, 0,
+  ]);
 });
