@@ -11,12 +11,43 @@ test.each([
   let bytes = 20_000;
   const walkAfter = (timers, results) => {
     for (let n = 0; n < timers; n++) throttle.timerFired();
-    for (let n = 0; n < results; n++) throttle.ended('mail');
+    for (let n = 0; n < results; n++) throttle.ended('mail', 0);
     bytes += timers * ofTimer + results * ofResult;
-    throttle.measured(bytes, bytes / 10_000, 0);
+    throttle.measured(bytes, bytes / 10_000, 0, [0, 0]);
   };
   walkAfter(0, 0);
   walkAfter(5, 0);
   walkAfter(20, 1);
   expect(throttle.isSlowed('mail')).toBe(isSlowed);
+});
+
+/** The result at the second command has made the state grow, and a probe ends at the fourth. */
+function afterProbe() {
+  const throttle = new HandOutThrottle();
+  throttle.measured(20_000, 2, 0, [1, 1]);
+  throttle.ended('mail', 2);
+  throttle.measured(21_000, 2.1, 0, [2, 2]);
+  expect(throttle.grant('mail', 100, 1000)).toBe(1);
+  throttle.ended('mail', 4);
+  return throttle;
+}
+
+test.each([
+  [22_000, true],
+  [21_000, false],
+])(
+  'a walk that misses a probe clears no name. The next finds %i: slowed is %s',
+  (bytes, isSlowed) => {
+    const throttle = afterProbe();
+    throttle.measured(21_000, 2.1, 1000, [3, 4]);
+    expect(throttle.grant('mail', 100, 1000)).toBe(0);
+    throttle.measured(bytes, bytes / 10_000, 1000, [4, 4]);
+    expect(throttle.isSlowed('mail')).toBe(isSlowed);
+  },
+);
+
+test('a name is cleared although a snapshot has reset the count of commands', () => {
+  const throttle = afterProbe();
+  throttle.measured(21_000, 2.1, 1000, [1, 1]);
+  expect(throttle.isSlowed('mail')).toBe(false);
 });

@@ -5,19 +5,25 @@
 //
 // The rule: each name has a window of results between two walks, which doubles while the state does
 // not grow. If the state reaches a new peak, the names that had results are slowed to single
-// probes, with exponential backoff. Probes take turns, so a harmless name is soon cleared.
+// probes, with exponential backoff. Probes take turns, so a harmless name is soon cleared. Results
+// go on during a walk, which does not see them. Only a walk that has seen them all clears a name.
 //
 // Timers go on too, and may be what fills the outbox. Walks without any result show what a timer
 // adds on average, and that much growth is not blamed on a name.
 
 interface NameThrottle {
-  /** The number of results since the last walk. */
+  /** The number of results since the last walk that has seen all of them. */
   ended: number;
+  /** The machine's count of commands at the latest result. */
+  endedAt: number;
   window: number;
   /** How many walks in a row have found a new peak after its results. */
   strikes: number;
   nextProbeMs: number;
 }
+
+/** The machine's counts of commands when a walk began, and when it ended. */
+type WalkSpan = readonly [began: number, ended: number];
 
 const FIRST_WINDOW = 16;
 const MAX_WINDOW = 1024;
@@ -44,10 +50,10 @@ export class HandOutThrottle {
   }
 
   /** The `done` or `failed` of a message with this name has run. */
-  ended(name: string): void {
-    const known = this.#names.get(name);
-    if (known !== undefined) known.ended++;
-    else this.#names.set(name, { ended: 1, window: FIRST_WINDOW, strikes: 0, nextProbeMs: 0 });
+  ended(name: string, commands: number): void {
+    const known = this.#names.getOrInsertComputed(name, firstThrottle);
+    known.ended++;
+    known.endedAt = commands;
   }
 
   timerFired(): void {
@@ -55,7 +61,7 @@ export class HandOutThrottle {
   }
 
   /** `share` is the used share of the quota. */
-  measured(bytes: number, share: number, nowMs: number): void {
+  measured(bytes: number, share: number, nowMs: number, [began, ended]: WalkSpan): void {
     this.isOverfull = share > TOLERATED_SHARE;
     const blamedBytes = bytes - this.#takeGrowthByTimers(bytes);
     const isPeak = blamedBytes > (this.#peakBytes ?? bytes) && this.isOverfull;
@@ -64,10 +70,15 @@ export class HandOutThrottle {
     this.#peakBytes = share < 1 ? undefined : Math.max(bytes, this.#peakBytes ?? 0);
     for (const name of this.#names.values()) {
       if (name.ended === 0 && this.isFull) continue;
-      name.ended = 0;
-      name.strikes = isPeak ? name.strikes + 1 : 0;
-      name.window = hasGrown ? FIRST_WINDOW : Math.min(2 * name.window, MAX_WINDOW);
-      if (isPeak) name.nextProbeMs = nowMs + probeDelayMs(name);
+      // A count beyond `ended` is from an instance of the machine that a snapshot has replaced.
+      const isMissed = this.isFull && name.endedAt > began && name.endedAt <= ended;
+      if (!isMissed) name.ended = 0;
+      if (hasGrown) name.window = FIRST_WINDOW;
+      else if (!isMissed) name.window = Math.min(2 * name.window, MAX_WINDOW);
+      if (isPeak) {
+        name.strikes++;
+        name.nextProbeMs = nowMs + probeDelayMs(name);
+      } else if (!isMissed) name.strikes = 0;
     }
   }
 
@@ -97,6 +108,10 @@ export class HandOutThrottle {
     }
     return (fired * Math.max(0, this.#ofTimers.bytes)) / Math.max(1, this.#ofTimers.fired);
   }
+}
+
+function firstThrottle(): NameThrottle {
+  return { ended: 0, endedAt: 0, window: FIRST_WINDOW, strikes: 0, nextProbeMs: 0 };
 }
 
 function probeDelayMs({ strikes }: NameThrottle): number {

@@ -42,20 +42,21 @@ export class OutboxRequests implements RequestAmender {
   }
 
   /** `step` is a name such as `charge.done`. */
-  ended(supervised: SupervisedMachine, step: string): void {
-    this.#throttleOf(supervised.name).ended(step.slice(0, step.lastIndexOf('.')));
+  ended({ commands, name }: SupervisedMachine, step: string): void {
+    this.#throttleOf(name).ended(step.slice(0, step.lastIndexOf('.')), commands);
   }
 
   timerFired({ name }: SupervisedMachine): void {
     this.#throttles.get(name)?.timerFired();
   }
 
-  measured({ machine: { outbox = [] }, measured, name }: SupervisedMachine): void {
+  measured({ commands, machine: { outbox = [] }, measured, name }: SupervisedMachine): void {
     const { clock, machine } = this.#deps;
     if (outbox.length === 0) return;
     const throttle = this.#throttleOf(name);
     const { limitBytes = 1, usedBytes = 0 } = machine.reachedQuota(name) ?? {};
-    throttle.measured(sizeOf(measured).totalBytes, usedBytes / limitBytes, clock.now());
+    const span = [measured?.commands ?? commands, commands] as const;
+    throttle.measured(sizeOf(measured).totalBytes, usedBytes / limitBytes, clock.now(), span);
   }
 
   amend(supervised: SupervisedMachine, call: MachineCall, entry: ApplyContext): MachineCall {
