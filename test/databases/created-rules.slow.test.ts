@@ -76,7 +76,8 @@ describe.each(PAIRS)('from %s to %s', (source, target) => {
 describe.each(KINDS.filter((kind) => has('mysql', kind)))('from MariaDB to %s', (target) => {
   test('an unsigned number and a set still refuse other values', async () => {
     const table = `create table u (id int unsigned auto_increment primary key, n int unsigned,
-      s set('a', 'it''s', 'ab')); insert into u values (1, 0, 'a,it''s,ab'), (2, null, '')`;
+      s set('a', 'it''s', 'ab') collate utf8mb4_bin);
+      insert into u values (1, 0, 'a,it''s,ab'), (2, null, '')`;
     const moved = await move('mysql', target, table);
     const names = target === 'mysql' ? [] : ['check:u.n_unsigned', 'check:u.s_set'];
     if (target === 'sqlite') {
