@@ -1,7 +1,7 @@
 // One client: it reads and writes keys in all the ways that exist, and reports to the referee what
 // it was told.
 import { CoxswainError } from '../../../../src/errors.ts';
-import { jsonValues, KvClient, type KvProposer } from '../../../../src/kv/index.ts';
+import { jsonValues, KvClient, type KvProposer, type Written } from '../../../../src/kv/index.ts';
 import type { Random } from '../../../../src/testkit/simulator/index.ts';
 import { NAMESPACE, type Place } from './chronicle.ts';
 import type { NodesPlan } from './plan.ts';
@@ -71,6 +71,10 @@ export class Caller {
       kind === 'swap' ? seen.revision : kind === 'update' || kind === 'delete' ? 'any' : undefined;
     try {
       const written = await this.#ask(call, kind);
+      if (written.expired && written.version === 0) {
+        this.#referee.leftAbsent(name, callAt, key);
+        return;
+      }
       this.#referee.acknowledged(name, callAt, { key, wanted }, written);
       this.#seen.set(key, written);
     } catch (error) {
@@ -82,7 +86,7 @@ export class Caller {
     }
   }
 
-  async #ask(call: Call, kind: Exclude<Kind, 'get' | 'pair'>): Promise<Place> {
+  async #ask(call: Call, kind: Exclude<Kind, 'get' | 'pair'>): Promise<Written> {
     const { key, name, proposer, seen } = call;
     const keys = new KvClient<string>({ proposer, namespace: NAMESPACE, by: this.#name });
     const options = { reason: name, timeoutMs: this.#plan.patienceMs };

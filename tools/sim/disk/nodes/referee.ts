@@ -95,6 +95,14 @@ export class Referee {
     this.fail(`${name} is said to have written ${JSON.stringify(written)} of ${asked.key}`);
   }
 
+  /** A rollback to an expired version has found its key absent, and so has written nothing. */
+  leftAbsent(name: string, callAt: number, key: string): void {
+    this.told(name, callAt, { key }, 0);
+    this.denied(name);
+    if (this.chronicle.versions.some((text) => text.key === key && text.labels?.['lease'])) return;
+    this.fail(`${name} is told of an expired version, but ${key} has never had a lease`);
+  }
+
   denied(name: string): void {
     this.settled++;
     this.#denied.add(name);
