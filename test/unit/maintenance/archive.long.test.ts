@@ -402,7 +402,8 @@ describe('the history', () => {
     await clock.advance(2000);
     const folder = store.folder();
     const [cents, row] = ['accounts/x/cents', 'accounts/x'];
-    const history = (await historyOf(folder, { path: row })).slice(1);
+    const records = await historyOf(folder, { path: row });
+    const history = records.filter(({ kind }) => kind !== 'migrate');
     expect(history.map(({ by, changes, name }) => [by, name, changes])).toEqual([
       ['a', 'transfer', [{ path: row, old: { cents: 100 }, value: { cents: 99 } }]],
       ['ops', 'patch', [{ path: cents, old: 99, value: 50 }]],
