@@ -104,7 +104,7 @@ describe('a hunt', () => {
     mkdirSync(folder);
     const file = 'src/services/one.ts';
     writeFileSync(join(copy.root, file), 'export const one = 1;');
-    const imports = `import { expect, test } from 'vitest';
+    const imports = `import { describe, expect, test } from 'vitest';
       import { one } from '../../../${file}';`;
     return (tests: string, { replace = '2', last, testSeconds }: TrialSetup = {}) => {
       writeFileSync(join(folder, 'one.test.ts'), `${imports}\n${tests}`);
@@ -118,7 +118,8 @@ describe('a hunt', () => {
     const { verdicts } = await tryWith("test('it is (one)', () => expect(one).toBe(1));");
     const reason = expect.stringContaining('expected 2 to be 1');
     expect(verdicts).toMatchObject([{ caught: true, file: ONE_TEST, test: 'it is (one)', reason }]);
-    const broken = await tryWith("test('it is (one)', () => expect(one).toBe(3));");
+    const failing = "test('is (one)', () => expect(one).toBe(3))";
+    const broken = await tryWith(`describe('it', () => ${failing});`);
     expect(broken.misfit).toBe('services fails without a planted bug: it is (one)');
     expect(isCaught(broken, 60)).toBe(false);
   });

@@ -289,7 +289,9 @@ export async function runTests(
 ): Promise<Verdict> {
   if (files.length === 0) return { layer, caught: false, seconds: 0, effort: '', reason: '' };
   const isLong = files.some((file) => LONG_FILE.test(file));
-  const pattern = only.map((test) => test.replace(/[^\w ]/g, '\\$&')).join('|');
+  // A report joins the names of a test and its groups by a space, but a pattern by " > ".
+  const escaped = only.map((test) => test.replace(/[^\w ]/g, '\\$&'));
+  const pattern = escaped.join('|').replaceAll(' ', ' (> )?');
   const report = join(root, 'report.json');
   rmSync(report, { force: true });
   const args = [

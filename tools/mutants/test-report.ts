@@ -22,8 +22,7 @@ interface Report {
   }[];
 }
 
-/** For a timeout, the report has a stack that vitest captured when the test was defined. */
-const TIMEOUT = /^(Error: )?(STACK_TRACE_ERROR|(Test|Hook) timed out)/;
+const TIMEOUT = /^\w*Error: (Test|Hook) timed out/;
 
 /** Prefers a real failure to a timeout. Undefined if nothing failed, or there is no report. */
 export function failedTest(path: string): FailedTest | undefined {
