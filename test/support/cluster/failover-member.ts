@@ -48,7 +48,7 @@ const node = await RaftNode.open<number, number, void, number>({
   clock,
   checkInvariants: true,
   storage: await FileStorage.open(data),
-  transport: new Rerouted(new TcpTransport(tls === undefined ? {} : { tls }), routes),
+  transport: new Rerouted(new TcpTransport(tls ? { tls } : { insecure: true }), routes),
   stateMachine: {
     apply: (next) => (value = next),
     query: () => value,
