@@ -213,6 +213,8 @@ export class History {
   readonly doneJobs: (Span & { readonly id: string })[] = [];
   /** At the end: how often the key of each job was written. */
   jobWrites: ReadonlyMap<string, number> | undefined;
+  /** When that reading began. It need not show a job that was done later. */
+  jobWritesReadMs: number = NEVER;
   readonly expiries: ExpiryLook[] = [];
   readonly undos: Undo[] = [];
   readonly blocks: Block[] = [];

@@ -16,6 +16,7 @@ export function* jobWritesOnce(history: History): Iterable<Finding> {
     if (count > 1) yield ['twice', `the writes of ${id} were written ${count} times`];
   }
   for (const { endMs, id, startMs } of doneJobs) {
+    if (endMs > history.jobWritesReadMs) continue;
     const firstMs = jobAttempts.find((each) => each.id === id)?.startMs ?? startMs;
     if (jobWrites.has(id) || isExcused(history, firstMs, endMs)) continue;
     yield ['lost', `${id} was done at ${seconds(endMs)}, but its writes are missing`];

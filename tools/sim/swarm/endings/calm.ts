@@ -58,6 +58,7 @@ export async function playCalm(world: World, sampler: Sampler): Promise<void> {
     if (process?.cluster !== undefined) states.set(id, await readState(process.cluster));
   }
   const reader = world.leader?.process?.cluster;
+  history.jobWritesReadMs = world.now;
   if (world.has('jobs') && reader !== undefined) history.jobWrites = await readJobWrites(reader);
   // Live queries need a moment for the last change.
   await world.wait(POLL_MS);
