@@ -1,3 +1,4 @@
+/// <reference lib="es2025.iterator" />
 import {
   defineMachine,
   type IndexName,
