@@ -15,6 +15,7 @@ export const LAYERS = [
   'cluster',
   'stores',
   'disks',
+  'membership',
   'listed',
   'machines',
   'wallet',
@@ -76,6 +77,7 @@ const LIMIT_SECONDS: Readonly<Record<Layer, number>> = {
   cluster: 300,
   stores: 180,
   disks: 180,
+  membership: 120,
   listed: 240,
   machines: 240,
   wallet: 300,
@@ -127,6 +129,7 @@ export function layersFor({ edits, profile }: Mutant): readonly Layer[] {
   if (edits.some(({ file }) => OF_SHARING.test(file))) return ['shared'];
   if (edits.some(({ file }) => OF_REGIONS.test(file))) return ['tcp'];
   if (isIn('src/cluster/keys/transactions/')) return ['transactions'];
+  if (isIn('src/cluster/rules/growth.ts')) return ['membership', 'listed'];
   if (edits.some(({ file }) => file.startsWith('src/cluster/'))) return ['listed'];
   if (isIn('src/client/') || isIn('src/http/')) return ['http'];
   if (isIn('src/databases/')) return ['databases'];
@@ -149,6 +152,7 @@ const TESTS = {
     'test/contracts/disk-stores',
   ],
   disks: ['test/sim/disks'],
+  membership: ['test/cluster/growth.'],
   machines: [
     'test/cluster/machine-',
     'test/cluster/added-indexes',
