@@ -13,7 +13,7 @@ import {
   writesIn,
 } from '../../versions/internal.ts';
 import type { SiteTime } from './lifetimes.ts';
-import { withTimeAfter } from './new-version.ts';
+import { isExpiry, type WriteOrigin, withTimeAfter } from './new-version.ts';
 
 /** Completes the deletion of `leased`, whose lease has ended. */
 export function asLeaseEnd(deletion: Version, leased: Version, time: SiteTime): Version {
@@ -36,7 +36,14 @@ export function outlivesLease(version: Version, end: Version): boolean {
   return covers(writesIn(version), dot) && !isLastIn(version, dot);
 }
 
-/** @internal */
-export function isLeaseEnd({ deleted, labels }: Version): boolean {
-  return deleted && leasedWriteIn(labels) !== undefined;
+/** The origin of the deletions at the end of a lease. */
+export function leaseEndOrigin(id: number, how: string, timeMs: number): WriteOrigin {
+  return { timeMs, by: `lease ${id}`, reason: `the lease is ${how}`, isLeaseEnd: true };
+}
+
+/** True for the deletion of a key whose TTL or lease has ended. @internal */
+export function hasRunOut(version: Version): boolean {
+  const { createdBy, deleted, reason = '' } = version;
+  if (isExpiry(version)) return true;
+  return deleted && createdBy.startsWith('lease ') && reason.startsWith('the lease is ');
 }

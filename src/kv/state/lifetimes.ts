@@ -1,6 +1,7 @@
 // Decides how long a key lives when several sites write it. One site deletes the key: the one that
 // made its current version. Each write with a TTL carries that TTL in a label, so that the site
-// which merges two such writes knows both deadlines.
+// which merges two such writes knows both deadlines. A write with a lease names that lease in a
+// label, because its site may lose the write in a restore, and get it back from a peer.
 import { type SiteId, siteNameOf, type Version } from '../../versions/index.ts';
 import { isLastIn, isSameDot, MAX_LABELS, writesIn } from '../../versions/internal.ts';
 import type { Write } from '../commands/commands.ts';
@@ -22,6 +23,9 @@ export interface ReceivedLifetime {
 /** The TTL from `createdAt` on, and the time in the stamp, which a copied label does not match. */
 const LABEL = 'time-to-live';
 const TTL = /^(\d{1,15}) ([0-9a-f]{16})$/;
+/** The ID of the lease at the writer's site, and likewise the time in the stamp. */
+const LEASE_LABEL = 'written-with-lease';
+const LEASE = /^(\d{1,16}) ([0-9a-f]{16})$/;
 
 /** Labels a new version with its TTL. A merge gets the later deadline, if both sides have one. */
 export function withTtl(
@@ -31,9 +35,24 @@ export function withTtl(
   time: SiteTime,
 ): Version {
   const ttlMs = keepMs ?? (received && ttlOfMerge([previous, received.version], time));
+  return withLabel(version, LABEL, ttlMs);
+}
+
+/** Labels a new version with its lease. */
+export function withLease(version: Version, { lease }: Write): Version {
+  return withLabel(version, LEASE_LABEL, lease);
+}
+
+function withLabel(version: Version, name: string, value: number | undefined): Version {
   const { deleted, labels = {}, stamp } = version;
-  if (ttlMs === undefined || deleted || Object.keys(labels).length >= MAX_LABELS) return version;
-  return { ...version, labels: { ...labels, [LABEL]: `${ttlMs} ${stamp.hlc}` } };
+  if (value === undefined || deleted || Object.keys(labels).length >= MAX_LABELS) return version;
+  return { ...version, labels: { ...labels, [name]: `${value} ${stamp.hlc}` } };
+}
+
+/** The lease that a version was written with, which exists only at its writer's site. @internal */
+export function leaseOfWriter({ labels, stamp }: Version): number | undefined {
+  const [, lease, hlc] = LEASE.exec(labels?.[LEASE_LABEL] ?? '') ?? [];
+  return hlc === stamp.hlc ? Number(lease) : undefined;
 }
 
 /** `previous` is needed only if the key has a lease or an expiry at this site. */

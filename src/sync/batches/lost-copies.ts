@@ -27,18 +27,23 @@ const LOST =
   'the hub has lost changes in a restore, to keys that this device may only read. The device ' +
   "now has the hub's values, and keeps the lost ones in its conflict records";
 
-/** The namespaces that must equal the hub's. With a second peer, a copy may be from that peer. */
-export function followedIn(site: LocalSite, { readOnly = [] }: HubFields): readonly string[] {
-  return readOnly.length > 0 && site.hasOnePeer ? readOnly : [];
+/** The namespaces that must equal the hub's. If a second peer shares one, a copy may be its own. */
+export function followedIn(
+  site: LocalSite,
+  hub: string,
+  { readOnly = [] }: HubFields,
+): readonly string[] {
+  return readOnly.filter((namespace) => site.sharesOnlyWith(hub, namespace));
 }
 
 /** Adds an absence for each lost key that `changes` do not delete already. */
 export function withAbsences(
   site: LocalSite,
   batch: VersionBatch,
+  followed: readonly string[],
   changes: readonly Version[],
 ): readonly Version[] {
-  const lost = followedIn(site, batch).length > 0 ? lostIn(site.log, batch) : [];
+  const lost = followed.includes(batch.page?.namespace ?? '') ? lostIn(site.log, batch) : [];
   if (lost.length === 0) return changes;
   const changed = new Set(changes.map(({ key, namespace }) => `${namespace}/${key}`));
   const left = lost.filter(({ key, namespace }) => !changed.has(`${namespace}/${key}`));
@@ -49,13 +54,16 @@ export function withAbsences(
 export function planReplacements(
   site: LocalSite,
   batch: HubFields,
+  followed: readonly string[],
   versions: readonly Version[],
 ): Replacements {
-  if (followedIn(site, batch).length === 0) return { writes: [], rest: versions, lost: [] };
+  if (followed.length === 0) return { writes: [], rest: versions, lost: [] };
   const writes: Write[] = [];
   const lost: Version[] = [];
   const rest = versions.flatMap((version) => {
-    const local = replacedBy(site.log, batch, version);
+    const local = followed.includes(version.namespace)
+      ? replacedBy(site.log, batch, version)
+      : undefined;
     if (local === undefined) return version;
     const { checksum, deleted, key, namespace, revision: seen } = local;
     writes.push({ namespace, key, received: { version, take: 'source', seen, replaces: true } });

@@ -1,5 +1,5 @@
-// Expires a device's keys in the namespaces that the device may now only read.
-import { EXPIRY, hasTtl, isExpiry } from '../../kv/internal.ts';
+// Ends a device's keys with a TTL or a lease in the namespaces that it may now only read.
+import { EXPIRY, hasRunOut, hasTtl, leaseOfWriter } from '../../kv/internal.ts';
 import { siteNameOf } from '../../versions/index.ts';
 import { isSameDot } from '../../versions/internal.ts';
 import type { DeviceSession } from '../peers/device-session.ts';
@@ -20,9 +20,9 @@ export async function repeatExpiries(
   { versions }: VersionBatch,
   { grantedAt, readOnly }: NonNullable<SiteHeader['access']>,
 ): Promise<void> {
-  const expired = versions.filter(isExpiry).flatMap(({ key, namespace, parents }) => {
+  const expired = versions.filter(hasRunOut).flatMap(({ key, namespace, parents }) => {
     const local = readOnly.includes(namespace) ? site.log.latest(namespace, key) : undefined;
-    if (local === undefined || !hasTtl(local)) return [];
+    if (local === undefined || !(hasTtl(local) || leaseOfWriter(local) !== undefined)) return [];
     const { dot } = local.stamp;
     const isOwn = siteNameOf(dot.site) === device.site;
     const isCurrent = parents.some((each) => isSameDot(each, dot));

@@ -1,7 +1,7 @@
 // The keys that a device holds back. A hub must get a transaction whole or not at all, so a missing
 // grant for one namespace holds back the transaction's other keys. A later write to such a key
 // builds on it, and waits too, with the rest of its own transaction.
-import { isExpiry, isLeaseEnd } from '../../kv/internal.ts';
+import { hasRunOut } from '../../kv/internal.ts';
 import type { SiteLog, Version } from '../../versions/index.ts';
 import type { Confirmed } from '../peers/confirmed.ts';
 import { isWrittenHere, METADATA_NAMESPACE, type Withheld } from '../protocol/index.ts';
@@ -91,9 +91,4 @@ export function* jointWritesAfter(log: SiteLog, revision: number): Iterable<read
     const { versions } = next;
     if (versions.length > 1 && versions.every(isByUser)) yield versions;
   }
-}
-
-/** True for the deletion of a key whose TTL or lease has ended. */
-export function hasRunOut(version: Version): boolean {
-  return isExpiry(version) || isLeaseEnd(version);
 }

@@ -1,11 +1,12 @@
 // This site's own changes in one namespace that a peer has not confirmed, although the peer's
 // cursor may have passed them: the namespace was not shared at that time. Each version is read
 // once.
+
+import { hasRunOut } from '../../kv/internal.ts';
 import { type Dot, type SiteLog, siteNameOf, type Version } from '../../versions/index.ts';
 import { ownVector, writesIn } from '../../versions/internal.ts';
 import { hasConflictAbout } from '../conflict-records/stored-conflict.ts';
 import { isAbsence, isWrittenHere } from '../protocol/index.ts';
-import { hasRunOut } from './joint-writes.ts';
 
 /** The part of a version that decides whether a peer lacks it. */
 export interface OwedChange {

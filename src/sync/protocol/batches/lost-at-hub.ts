@@ -17,7 +17,7 @@ export type HubFields = Pick<VersionBatch, 'page' | 'readOnly'>;
 /** The local version that must give way to a version from the hub, if there is one. */
 export function replacedBy(log: SiteLog, batch: HubFields, received: Version): Version | undefined {
   const { key, namespace, stamp } = received;
-  const local = batch.readOnly?.includes(namespace) ? log.latest(namespace, key) : undefined;
+  const local = log.latest(namespace, key);
   if (local === undefined || isAbsence(local)) return undefined;
   if (isAbsence(received)) return isInPage(batch, local) && !isOwed(log, local) ? local : undefined;
   const order = compareStamps(stamp, local.stamp);
@@ -28,7 +28,6 @@ export function replacedBy(log: SiteLog, batch: HubFields, received: Version): V
 
 /** The local keys in the batch's page that the hub does not have. */
 export function lostIn(log: SiteLog, batch: VersionBatch): readonly Version[] {
-  if (!batch.readOnly?.includes(batch.page?.namespace ?? '')) return [];
   return [...missingFromPage(batch, log)].filter((local) => !isOwed(log, local));
 }
 

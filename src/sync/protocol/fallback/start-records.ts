@@ -51,12 +51,12 @@ interface StoredContact {
 /** Undefined if no peer has been in contact since an earlier start, which still counts. */
 export function startRecord(
   metadata: SyncMetadata,
-  isExpiry: (version: Version) => boolean,
+  hasRunOut: (version: Version) => boolean,
 ): MetadataRecord | undefined {
   const { log } = metadata;
   if (startUnseenByAll(log) !== undefined) return undefined;
   const before = log.latest(METADATA_NAMESPACE, STARTS_KEY);
-  const content = encodeStarts(log, revisionBeforeStart(metadata, isExpiry), metadata.confirmed());
+  const content = encodeStarts(log, revisionBeforeStart(metadata, hasRunOut), metadata.confirmed());
   return { key: STARTS_KEY, content, revision: before?.deleted === false ? before.revision : 0 };
 }
 
@@ -117,13 +117,11 @@ function encodeStarts(log: SiteLog, since: number, confirmed: number): Uint8Arra
  */
 function revisionBeforeStart(
   { log, namespaces }: SyncMetadata,
-  isExpiry: (version: Version) => boolean,
+  hasRunOut: (version: Version) => boolean,
 ): number {
-  const hasExpired = (version: Version): boolean =>
-    isExpiry(version) || (version.deleted && version.createdBy.startsWith('lease '));
   const needsEngine = (version: Version): boolean =>
     version.namespace === METADATA_NAMESPACE ||
-    (namespaces.includes(version.namespace) && !hasExpired(version));
+    (namespaces.includes(version.namespace) && !hasRunOut(version));
   let { revision } = log;
   for (let count = 0; count < MAX_TRANSACTIONS && revision > log.floor; count++) {
     const last = log.after(revision - 1);

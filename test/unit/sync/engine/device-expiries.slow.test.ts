@@ -99,3 +99,20 @@ test('a revocation that overtakes the report of an expiry keeps the key', async 
   await pass();
   expect([await hub.engine.devices.list(), hub.get('session-0')]).toEqual([[], 1]);
 });
+
+test.each(['online', { isOnline: true }])(
+  "the end of a device's lease deletes %j everywhere after its grant was narrowed",
+  async (value) => {
+    const { hub, openTill, pass, warnings } = await openHub();
+    const till = await openTill();
+    const lease = await till.keys().grant(600_000);
+    await till.keys().set('presence', value, { lease });
+    await pass();
+    await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
+    await pass();
+    await till.keys().revoke(lease);
+    await pass();
+    expect([hub.get('presence'), till.get('presence')]).toEqual([undefined, undefined]);
+    expect([till.status().state, warnings]).toEqual(['current', []]);
+  },
+);

@@ -249,7 +249,12 @@ test('a device does not return a record that its hub has erased', async () => {
 test.each([
   ['another namespace becomes writable', [mayWrite('prices', 'shop')]],
   ['another namespace is shared', [{ grants: mayWrite('shop').grants.slice(1) }, mayWrite('shop')]],
-])('a device does not send its own record again when %s', async (_, changes) => {
+  ['its namespace becomes writable again', [mayWrite('prices'), mayWrite('shop')]],
+  [
+    'its namespace is shared again',
+    [{ grants: mayWrite('prices').grants.slice(1) }, mayWrite('shop')],
+  ],
+])('a hub does not take the erased record of a device again when %s', async (_, changes) => {
   const { hub, openTill, pass, world: on } = await openHub();
   const till = await openTill({ peers: [onDemand('hub')] });
   await loseAtHome(till, hub, { on });
@@ -260,10 +265,27 @@ test.each([
   await eraseAt(hub, pass);
   for (const grants of changes) {
     await hub.engine.devices.update('till', grants);
-    await till.keys().set('other', grants);
+    if (till.engine.mayWrite('shop')) await till.keys().set('other', grants);
     await pass();
   }
   expect([await losersAt(hub), till.status().state]).toEqual([[], 'current']);
+});
+
+test('a new grant brings the record that was skipped, and not the erased one before it', async () => {
+  const { hub, openTill, pass, world: on } = await openHub();
+  const till = await openTill({ peers: [onDemand('hub')] });
+  await loseAtHome(till, hub, { on });
+  await run(till, 'push', 'hub', on);
+  await eraseAt(hub, pass);
+  await loseAtHome(till, hub, { on, keys: ['later'] });
+  await hub.engine.devices.update('till', mayWrite('prices'));
+  till.engine.removePeer('hub');
+  till.engine.addPeer({ site: 'hub', addresses: ['hub'] });
+  await pass();
+  expect(await losersAt(hub)).toEqual([]);
+  await hub.engine.devices.update('till', mayWrite('shop'));
+  await pass();
+  expect([await losersAt(hub), till.status().state]).toEqual([['till later'], 'current']);
 });
 
 test('a writer that may no longer read the namespace gets no record', async () => {

@@ -58,6 +58,19 @@ test.each(['backup', 'disk image'])('they move into conflict records: %s', async
   expect(warnings.filter((text) => text.includes('has lost'))).toHaveLength(1);
 });
 
+test.each([
+  ['does not replicate their namespace', ['shop'], BACKED_UP],
+  ['has them too', NAMESPACES, [{ price: 1, isOffer: true }, undefined, 0]],
+])('the copies at a device whose second peer %s', async (_, namespaces, expected) => {
+  const { connect, restore, till, world } = await openShop();
+  const screen = await world.site('screen', { namespaces, peers: ['till'] });
+  till.engine.addPeer({ site: 'screen', addresses: ['screen'] });
+  await connect();
+  await restore();
+  expect(pricesAt(till)).toEqual(expected);
+  if (namespaces.includes('prices')) expect(pricesAt(screen)).toEqual(expected);
+});
+
 test('a key comes back although the device has purged its lost deletion', async () => {
   const { connect, restore, till } = await openShop();
   await connect();
