@@ -3,8 +3,9 @@
 //
 // A record travels like a version: with its transaction, or before the first page of a scan. After
 // an upgrade, a site asks for all records once, and likewise for those of a namespace that has
-// become shared or writable. A hub sends a record only to the devices that have written its sides.
-// It gets the record back only after a restore, because it may have erased that record.
+// become shared or writable: see `taken-losers.ts`. A hub sends a record only to the devices that
+// have written its sides. It gets the record back only after a restore, because it may have erased
+// that record.
 import { type SiteLog, siteNameOf, type Version } from '../../../versions/index.ts';
 import { BatchBudget } from '../formats/batch-budget.ts';
 import type { Checkpoint } from '../formats/checkpoint.ts';
