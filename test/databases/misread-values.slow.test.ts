@@ -178,3 +178,24 @@ for (const source of ['postgres', 'mariadb']) {
     expect(await to.rows(`select max(id), max(price) from ${table}`)).toEqual([[10, 100.5]]);
   });
 }
+
+for (const [source, given] of [
+  ['postgres', 'timestamptz'],
+  ['mariadb', 'timestamp null'],
+]) {
+  test.skipIf(lacks(source, 'postgres'))(
+    `a running stream from ${source} shifts no time after its column has become timestamptz`,
+    async () => {
+      const sides = await create(source, given, 'postgres', 'timestamp', "'2026-07-01 10:00'");
+      const { from, table, to } = sides;
+      const sync = await sides.sync([table], { convert: { v: { zone: 'Europe/Berlin' } } });
+      await sync.caughtUp();
+      await to.run(`alter table ${table} alter v type timestamptz
+        using v at time zone 'Europe/Berlin'`);
+      const before = await sides.stored();
+      await from.run(`update ${table} set note = 'b'`);
+      await expect.poll(() => sync.status().reason).toContain('{ zone } would move each time');
+      expect(await sides.stored()).toBe(before);
+    },
+  );
+}

@@ -91,6 +91,17 @@ describe.skipIf(!server || !program)('a timestamp that moves to PostgreSQL', () 
     await expect(move()).rejects.toThrow("'asIs' if the application's old and new drivers");
   });
 
+  test('is not shifted by an unchanged zone after its column has become timestamptz', async () => {
+    const { move, table } = await store('+00:00', 'Europe/Berlin', 'timestamp', 'Z');
+    expect(await move(BERLIN)).toEqual(TIME);
+    await pair.to.query(`alter table ${table} alter v type timestamptz
+      using v at time zone 'Europe/Berlin'`);
+    for (const _ of ['first start', 'next start']) {
+      await expect(move(BERLIN)).rejects.toThrow('type has gained a zone');
+    }
+    expect(await move('asIs')).toEqual(TIME);
+  });
+
   test('takes no zone if that of the server is only an abbreviation', async () => {
     const { move } = await store('SYSTEM', 'UTC', 'timestamptz');
     await expect(move()).rejects.toThrow('a function');

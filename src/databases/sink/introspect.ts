@@ -42,6 +42,7 @@ import {
   type StoredTable,
   type TargetTable,
 } from './schema.ts';
+import { localZonesOf } from './time-meanings.ts';
 import { type SinkWork, wait } from './work.ts';
 
 export interface IntrospectedSource {
@@ -100,7 +101,7 @@ export function* introspect<Column extends StoredColumn>(
     byName: new Map(tables.map((table) => [table.name, table])),
     links,
     layouts: new Map(tables.map(({ name }, at) => [name, layouts[at]])),
-    feeds: feedsOf(source, tables),
+    feeds: feedsOf(dialect, source, tables),
     replicaRemedy: yield* wait(catalog.checkReplica()),
   };
 }
@@ -202,12 +203,13 @@ function linksOf<Column extends StoredColumn>(
   );
 }
 
-function feedsOf(
+function feedsOf<Column extends StoredColumn>(
+  dialect: SinkDialect<Column>,
   { catalog, description }: IntrospectedSource,
-  tables: readonly TargetTable[],
+  tables: readonly TargetTable<Column>[],
 ): ReadonlyMap<string, Feed> {
   const registry = readRegistry(catalog?.cursors ?? new Map());
-  const feedOf = (table: TargetTable): Feed => {
+  const feedOf = (table: TargetTable<Column>): Feed => {
     const { constants, from, stored } = table;
     const id = from.native?.id ?? from.shape.fullName;
     const { where } = from.mapping;
@@ -220,6 +222,7 @@ function feedsOf(
         constants &&
         keyedByConstants(table).key.map((each) => [each.name, each.from.constant ?? '']),
       upstream: upstreamOf(registry, id),
+      localZones: localZonesOf(dialect, table.columns),
     };
   };
   return new Map(tables.map((table) => [table.name, feedOf(table)]));

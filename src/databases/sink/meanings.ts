@@ -4,19 +4,25 @@ import type { Change, RejectedRow } from '../../contracts/index.ts';
 import type { ConvertedColumn, MixedChange } from '../shared/converters.ts';
 import type { SinkDialect } from './dialect.ts';
 import type { Introspection } from './introspect.ts';
+import type { Feed } from './registry.ts';
 import { baseTypeOf, type StoredColumn, type TargetColumn } from './schema.ts';
 import { findTimeProblem, timePairOf } from './time-meanings.ts';
 
-/** Returns an objection for each ambiguous pair of types, with all columns that have it. */
+/**
+ * Returns an objection for each ambiguous pair of types, with all columns that have it. `before`
+ * has the feeds of the stream's last claim.
+ */
 export function checkMeanings<Column extends StoredColumn>(
   dialect: SinkDialect<Column>,
   { source, tables }: Introspection<Column>,
+  before: readonly Feed[],
   hasRun = false,
 ): readonly string[] {
   const columnsByProblem = new Map<string, string[]>();
-  for (const { columns, name } of tables) {
+  for (const { columns, name, stored } of tables) {
+    const zones = new Map(before.find(({ table }) => table === stored.id)?.localZones);
     for (const column of columns) {
-      const problem = findProblem(dialect, column, source.catalog?.zone);
+      const problem = findProblem(dialect, column, source.catalog?.zone, zones.get(column.name));
       if (problem === undefined) continue;
       const names = columnsByProblem.get(problem) ?? [];
       names.push(`${name}.${column.source}`);
@@ -33,9 +39,10 @@ function findProblem<Column extends StoredColumn>(
   dialect: SinkDialect<Column>,
   column: TargetColumn<Column>,
   zone: string | undefined,
+  formerZone: string | undefined,
 ): string | undefined {
   const times = timePairOf(dialect, column);
-  if (times !== undefined) return findTimeProblem(times, column.from, zone);
+  if (times !== undefined) return findTimeProblem(times, column.from, zone, formerZone);
   const { converter, isKey } = column.from;
   const found = dialect.findMisreading?.(column);
   const isUuid = converter === 'uuid' || converter === 'swappedUuid';

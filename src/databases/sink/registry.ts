@@ -25,6 +25,8 @@ export interface Feed {
   readonly isFinished?: boolean | undefined;
   /** Whether the last claim had `deletes: 'keep'`, so that the table may have rows of its own. */
   readonly keepsRows?: boolean | undefined;
+  /** The zone of each column that `{ zone }` has filled with local times, by its name. */
+  readonly localZones?: readonly (readonly [column: string, zone: string])[] | undefined;
 }
 
 export interface RegistryEntry {

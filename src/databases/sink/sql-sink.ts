@@ -135,8 +135,18 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       ...this.#brokenConstraints,
       ...rivals,
       ...checkTables(dialect, this.#schema),
-      ...checkMeanings(dialect, this.#schema, facts.stored !== undefined),
+      ...checkMeanings(
+        dialect,
+        this.#schema,
+        this.#lastFeeds(this.#registry),
+        facts.stored !== undefined,
+      ),
     ];
+  }
+
+  /** The feeds of this stream's last claim. */
+  #lastFeeds({ entries }: Registry): readonly Feed[] {
+    return entries.find(({ stream }) => stream === this.#stream?.name)?.feeds ?? [];
   }
 
   /** See `ConversionRules.shownZone`. It is known after `prepare`. */
@@ -184,7 +194,8 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
       throw new CoxswainError('ERR_SCHEMA', `${problem}; ${schema.replicaRemedy}`);
     }
     // A column that is added while the stream runs suspends only its own table.
-    const [ambiguity] = this.#writer === undefined ? [] : checkMeanings(dialect, schema);
+    const before = this.#lastFeeds(registry);
+    const [ambiguity] = this.#writer === undefined ? [] : checkMeanings(dialect, schema, before);
     if (ambiguity !== undefined) throw new CoxswainError('ERR_SCHEMA', ambiguity);
     this.#schema = schema;
     this.#registry = registry;
@@ -353,7 +364,7 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     if (install) yield* wait(catalog.setMarks?.(schema.tables, stream));
     const found = yield* wait(catalog.readMarks(schema.tables, stream));
     const marks = new Map(schema.tables.map((table, at) => [table.stored.id, found[at] ?? []]));
-    const feeds = renewFeeds(this.#feedsOf(schema, stream), before?.feeds ?? [], marks);
+    const feeds = renewFeeds(this.#feedsOf(schema), before?.feeds ?? [], marks);
     const unfinished = feeds.filter(({ isFinished, table }) => !isFinished && marks.has(table));
     this.#unfinished = createTables ? unfinished.map(({ table }) => table) : [];
     const own = { stream, writeAs: writeAs ?? this.#stream?.mode ?? mode, feeds, claims };
@@ -391,11 +402,11 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   }
 
   /** A suspended table still has the rows of this stream, so it stays in the registry. */
-  #feedsOf(schema: Introspection<Column>, stream: string): readonly Feed[] {
+  #feedsOf(schema: Introspection<Column>): readonly Feed[] {
     const keepsRows = this.#options.deletes === 'keep' || undefined;
     const feeds = [...schema.feeds.values()].map((feed): Feed => ({ ...feed, keepsRows }));
     if (feeds.length === this.#options.tables.length) return feeds;
-    const before = this.#registry.entries.find((entry) => entry.stream === stream)?.feeds ?? [];
+    const before = this.#lastFeeds(this.#registry);
     return feeds.concat(before.filter(({ table }) => !feeds.some((each) => each.table === table)));
   }
 

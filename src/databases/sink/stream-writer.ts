@@ -21,6 +21,7 @@ import { entryName, findRivals, guessRivals, writeCutOver, writeEntry } from './
 import type { StoredColumn, TargetTable, WriteMode } from './schema.ts';
 import { explainRefusedMove, type SinkClaim } from './stream-rules.ts';
 import { isReplaced, type Marks } from './table-marks.ts';
+import { timePairOf } from './time-meanings.ts';
 import { type SinkWork, wait } from './work.ts';
 
 export interface StreamWriterOptions {
@@ -149,9 +150,7 @@ export class StreamWriter<Column extends StoredColumn> {
       await attempt(false);
     } catch (error) {
       if (this.#blame(error).kind === 'table') {
-        const { source } = this.#schema;
-        const work = (session: SinkSession<Column>) => introspect(dialect, session, source);
-        this.#schema = await dialect.transact('inspect', signal, work);
+        this.#schema = await dialect.transact('inspect', signal, (each) => this.#introspect(each));
       }
       await attempt(true);
     }
@@ -176,8 +175,7 @@ export class StreamWriter<Column extends StoredColumn> {
     const names = new Set([...batch.changes, ...(batch.packed ?? [])].map(({ table }) => table));
     const touched = this.#schema.tables.filter(({ name }) => names.has(name));
     const isStale = yield* this.#isStale(session, touched);
-    const { source } = this.#schema;
-    const schema = isStale ? yield* introspect(dialect, session, source) : this.#schema;
+    const schema = isStale ? yield* this.#introspect(session) : this.#schema;
     const { changes, packed } = this.#choosePacked(schema, batch, isCareful);
     const steps = planSteps(schema.tables, yield* this.#withoutSharedTruncates(session, changes));
     const { arbiter } = session;
@@ -192,11 +190,24 @@ export class StreamWriter<Column extends StoredColumn> {
     // A table that a new introspection finds fault with is suspended, instead of rejecting its
     // rows.
     if (refusals.some(({ fault }) => fault.kind === 'table')) {
-      yield* introspect(dialect, session, source);
+      yield* this.#introspect(session);
     }
     const all = refusals.concat(refusedEarlier(schema, batch));
     const rejected = yield* updateRejected(session, claim.stream, this.#rejected, steps, all);
     return { rejected, schema };
+  }
+
+  /** The converters were checked for the kinds of times that the target had at the claim. */
+  *#introspect(session: SinkSession<Column>): SinkWork<Introspection<Column>> {
+    const dialect = this.#dialect;
+    const { byName, source } = this.#schema;
+    const schema = yield* introspect(dialect, session, source);
+    const kindsOf = (table: TargetTable<Column> | undefined) =>
+      table?.columns.map((column) => timePairOf(dialect, column)?.to).join();
+    const altered = schema.tables.find((it) => kindsOf(it) !== kindsOf(byName.get(it.name)));
+    if (altered === undefined) return schema;
+    const message = `${dialect.label}: a time in table ${altered.sql} now has another type`;
+    throw new CoxswainError('ERR_DATABASE', message, { retryable: true });
   }
 
   *#move({ streams }: SinkSession<Column>, batch: Batch): SinkWork<void> {

@@ -7,6 +7,7 @@
 // the options of the application's driver are unknown.
 import { isZone } from '../shared/zone-converter.ts';
 import type { SinkDialect } from './dialect.ts';
+import type { Feed } from './registry.ts';
 import { baseTypeOf, type SourceColumn, type StoredColumn, type TargetColumn } from './schema.ts';
 import { FIXED_ZONE } from './table-design.ts';
 
@@ -36,24 +37,47 @@ export function timePairOf<Column extends StoredColumn>(
   return { from: isShown ? 'shown' : 'instant', to };
 }
 
-/** `serverZone` is that of the source, and undefined for UTC. */
+/** See `Feed.localZones`. */
+export function localZonesOf<Column extends StoredColumn>(
+  dialect: SinkDialect<Column>,
+  columns: readonly TargetColumn<Column>[],
+): Feed['localZones'] {
+  const zones = columns.flatMap((column) => {
+    const { converter } = column.from;
+    const isLocal = typeof converter === 'object' && timePairOf(dialect, column)?.to === 'local';
+    return isLocal ? [[column.name, converter.zone] as const] : [];
+  });
+  return zones.length > 0 ? zones : undefined;
+}
+
+/**
+ * `serverZone` is that of the source, and undefined for UTC. `formerZone` is the zone in which the
+ * stream has last written this column as a local time.
+ */
 export function findTimeProblem(
   pair: TimePair,
   column: SourceColumn,
   serverZone: string | undefined,
+  formerZone: string | undefined,
 ): string | undefined {
-  const hasZoneConverter = typeof column.converter === 'object';
+  const { converter } = column;
+  const hasZoneConverter = typeof converter === 'object';
   if (pair.from === pair.to) {
     if (!hasZoneConverter) return undefined;
     const fact = `both types have ${pair.to === 'instant' ? 'a' : 'no'} zone`;
     return `${fact}, so { zone } would move each time; give only the other columns that converter`;
+  }
+  if (hasZoneConverter && pair.from === 'shown' && converter.zone === formerZone) {
+    const fact = "the target's type has gained a zone, so the same { zone } would move each time";
+    const remedy = "start once with 'asIs' if that zone is right for the new type too";
+    return `${fact}; ${adviseForShown(column, serverZone)}; ${remedy}`;
   }
   if (hasZoneConverter && pair.from === 'shown' && !isExact(serverZone)) {
     const fact = `{ zone } needs the zone of the source, but ${serverZone} names no zone exactly`;
     return `${fact}; ${adviseForShown(column, serverZone)}`;
   }
   const zone = serverZone ?? zoneOfProcess();
-  if (column.converter !== undefined || zone === undefined) return undefined;
+  if (converter !== undefined || zone === undefined) return undefined;
   const owner = serverZone === undefined ? "this process's" : "the source's";
   const fact = `the target would read ${READINGS[pair.from]}, but ${owner} time zone is ${zone}`;
   const limit = pair.isShownInTarget ? PREFER_DATETIME : '';
