@@ -51,3 +51,33 @@ test('a name is cleared although a snapshot has reset the count of commands', ()
   throttle.measured(21_000, 2.1, 1000, [1, 1]);
   expect(throttle.isSlowed('mail')).toBe(false);
 });
+
+test('a harmless name is cleared although each walk outlasts the pause between probes', () => {
+  const throttle = afterProbe();
+  let [commands, nowMs] = [4, 1000];
+  for (let walk = 0; walk < 2; walk++) {
+    const began = commands;
+    for (let second = 0; second < 3; second++) {
+      nowMs += 1000;
+      if (throttle.grant('mail', 100, nowMs) > 0) throttle.ended('mail', ++commands);
+    }
+    throttle.measured(21_000, 2.1, nowMs, [began, commands]);
+  }
+  expect(throttle.grant('mail', 100, nowMs)).toBeGreaterThan(1);
+});
+
+test('a harmless name does not share a walk, and the blame, with the probe of another', () => {
+  const throttle = new HandOutThrottle();
+  throttle.measured(20_000, 2, 0, [0, 0]);
+  throttle.ended('render', 1);
+  throttle.ended('mail', 2);
+  throttle.measured(21_000, 2.1, 0, [2, 2]);
+  expect(throttle.grant('render', 100, 1000)).toBe(1);
+  throttle.ended('render', 3);
+  expect(throttle.grant('mail', 100, 2000)).toBe(0);
+  throttle.measured(22_000, 2.2, 4000, [3, 3]);
+  expect(throttle.grant('mail', 100, 4000)).toBe(1);
+  throttle.ended('mail', 4);
+  throttle.measured(22_000, 2.2, 7000, [4, 4]);
+  expect([throttle.isSlowed('render'), throttle.isSlowed('mail')]).toEqual([true, false]);
+});

@@ -6,7 +6,8 @@
 // The rule: each name has a window of results between two walks, which doubles while the state does
 // not grow. If the state reaches a new peak, the names that had results are slowed to single
 // probes, with exponential backoff. Probes take turns, so a harmless name is soon cleared. Results
-// go on during a walk, which does not see them. Only a walk that has seen them all clears a name.
+// go on during a walk, which does not see them. Only a walk that has seen them all clears a name,
+// so a probe keeps its turn until such a walk.
 //
 // Timers go on too, and may be what fills the outbox. Walks without any result show what a timer
 // adds on average, and that much growth is not blamed on a name.
@@ -91,6 +92,7 @@ export class HandOutThrottle {
     const known = this.#names.get(name);
     if (!this.isFull || known === undefined || wanted === 0) return wanted;
     if (known.strikes === 0) return Math.max(0, Math.min(wanted, known.window - known.ended));
+    if (this.#names.values().some(({ ended, strikes }) => strikes > 0 && ended > 0)) return 0;
     if (nowMs < Math.max(known.nextProbeMs, this.#probedMs + BETWEEN_PROBES_MS)) return 0;
     this.#probedMs = nowMs;
     known.nextProbeMs = nowMs + probeDelayMs(known);
