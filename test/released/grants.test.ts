@@ -1,10 +1,12 @@
-// What 0.9.0 stores about a device's grants, and about the wait after a restore.
+// What 0.9.0 stores about a device's grants, and about a restore of the site or of its hub.
 import { expect, test } from 'vitest';
 import { NAMESPACES, openHub } from '../support/sync/open-hub.ts';
 
 const ACCESS = `{"format":1,"denied":["prices","north"],
 "hubs":[["hub",[["prices","read"],["shop","write"],["north","none"]]]]}`;
 const RESTORED = '{"format":1,"cause":"point-in-time"}';
+const SENT = `{"format":1,"revision":REVISION,"lastSyncedAt":1577836803001,"clockOffsetMs":-1,
+"held":0,"confirmed":[["prices",REVISION],["shop",REVISION]],"isInDoubt":true}`;
 
 test('the records of 0.9.0 refuse writes, and keep a site waiting', async () => {
   const { openTill, world } = await openHub();
@@ -20,4 +22,19 @@ test('the records of 0.9.0 refuse writes, and keep a site waiting', async () => 
   expect(answers).toEqual([false, true, false]);
   await expect(till.keys('north').set('a', 1)).rejects.toMatchObject({ code: 'ERR_ACCESS_DENIED' });
   expect([till.engine.pendingRestore, till.status().state]).toEqual(['point-in-time', 'waiting']);
+});
+
+test('a record of 0.9.0 that doubts the hub makes a confirmed write count as unsent', async () => {
+  const { openTill, pass, world } = await openHub();
+  const before = await openTill();
+  await before.keys().set('order', 1);
+  await pass();
+  const { engine, machine, proposer } = before;
+  expect(before.status().unsent).toBe(0);
+  await world.value(engine.close());
+  const content = Buffer.from(SENT.replaceAll('REVISION', `${machine.revision}`));
+  const writes = [{ namespace: '.sync', key: 'sent hub', content }];
+  await proposer.propose({ type: 'write', writes });
+  world.lines.cut('hub');
+  expect((await openTill({ machine })).status().unsent).toBe(1);
 });
