@@ -10,8 +10,12 @@ import { bundle } from '../support/bundle.ts';
 import { mariadb, openMariadb } from '../support/databases/mariadb.ts';
 import { openPair, server } from '../support/databases/pair.ts';
 
-/** Returns what the program prints. It gets Enter when it asks for it. */
-async function run(program: string, variables = {}): Promise<string> {
+/** Returns what the program prints. `answer` gets each question that ends in "press Enter". */
+async function run(
+  program: string,
+  variables = {},
+  answer = async (_question: string) => '',
+): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'coxswain-guide-'));
   await writeFile(join(folder, 'guide.ts'), program);
   const root = await bundle(['guide.ts'], folder);
@@ -19,7 +23,14 @@ async function run(program: string, variables = {}): Promise<string> {
   const env = { ...process.env, PGHOST: host, PGPORT: String(port), PGUSER: user, ...variables };
   const running = promisify(execFile)('node', [join(root, 'guide.mjs')], { env });
   const { stdin, stdout: output } = running.child;
-  output?.on('data', (text) => text.includes('press Enter') && stdin?.end('\n'));
+  let shown = '';
+  output?.on('data', async (text) => {
+    shown += text;
+    if (!shown.endsWith('press Enter. ')) return;
+    const question = shown;
+    shown = '';
+    stdin?.write(`${await answer(question)}\n`);
+  });
   const { stdout } = await running;
   await rm(folder, { recursive: true });
   return stdout;
@@ -38,21 +49,32 @@ test.skipIf(server === undefined)(
   },
 );
 
-test.skipIf(server === undefined || mariadb === undefined)(
-  'the program of the migration guide moves rows and sequences, and removes its triggers',
-  async () => {
-    const [pair, { drop, pool }] = [await openPair('guide_migration'), await openMariadb('guide')];
+test.skipIf(server === undefined || mariadb === undefined).each(['accepted', 'corrected'])(
+  'the program of the migration guide moves rows and sequences once its finding is %s',
+  async (way) => {
+    const [pair, { drop, pool }] = [await openPair(`guide_${way}`), await openMariadb('guide')];
     await pool.query(`create table customers (id int auto_increment primary key, name text);
       create table orders (id int auto_increment primary key, customer int,
         foreign key (customer) references customers (id));
       insert into customers (name) values ('Ann'), ('Bo');
       insert into orders (customer) values (2)`);
-    const program = blockWith('tables', 'cutOver(').replace('= [];', "= ['collation'];");
-    const printed = await run(program, {
+    const variables = {
       MYSQL_URL: `mysql://${mariadb?.user}@${mariadb?.host}:${mariadb?.port}/coxswain_test_guide`,
       POSTGRES_URL: `postgres:///${pair.to.options.database}`,
+    };
+    const findings: string[] = [];
+    const printed = await run(blockWith('tables', 'cutOver('), variables, async (question) => {
+      const name = /^- (\S+):/m.exec(question)?.[1];
+      // The first answer is a bare Enter, which must accept nothing.
+      if (name === undefined || findings.push(name) === 1) return '';
+      if (way === 'accepted') return name;
+      await pair.to.query(question.match(/^ {4}.*/gm)?.join('\n') ?? '');
+      return '';
     });
+    expect(findings).toEqual(['collation', 'collation']);
     expect(printed).toContain('3 rows have moved');
+    const found = await pair.to.query("select from customers where name = 'ann'");
+    expect(found.rowCount).toBe(way === 'corrected' ? 1 : 0);
     const added = await pair.to.query("insert into customers (name) values ('Cy') returning id");
     expect(added.rows[0].id).toBeGreaterThan(2);
     await expect(pair.to.query('insert into orders (customer) values (9)')).rejects.toThrow('key');
