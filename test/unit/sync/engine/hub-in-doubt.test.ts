@@ -1,4 +1,5 @@
 // A hub that waits after a restore, or does not know a device, may lack what it has once confirmed.
+import { once } from 'node:events';
 import { CoxswainError } from 'coxswain';
 import { expect, test } from 'vitest';
 import { metadataWrite } from '../../../../src/sync/common/metadata-keys.ts';
@@ -91,4 +92,78 @@ test('a member without contact to the hub ends its doubt when the stored status 
   expect([await unsentWith({ ...stored, isInDoubt: true }), await unsentWith(stored)]).toEqual([
     2, 0,
   ]);
+});
+
+/** The members of one device are engines on one machine. Each leads when the test says so. */
+async function openMembers() {
+  const parts = await openShop();
+  const { hub, image, openTill, start, till, world } = parts;
+  await world.value(till.engine.close());
+  async function openMember() {
+    let work = (_) => {};
+    const term = new AbortController();
+    const whileLeader = (given, { signal }) => {
+      work = given;
+      return once(signal, 'abort');
+    };
+    const proposer = () => ({ ...till.proposer, whileLeader });
+    return Object.assign(await openTill({ machine: till.machine, proposer }), {
+      lead: () => void work({ signal: term.signal }),
+      resign: () => term.abort(),
+    });
+  }
+  async function restore() {
+    await world.value(hub.engine.close());
+    const restored = await start(image);
+    const writes = [metadataWrite('restored', { cause: 'hub' })];
+    await restored.proposer.propose({ type: 'write', writes });
+    return restored;
+  }
+  const isStored = () => storedStatus(till.machine.siteLog, 'hub').isInDoubt === true;
+  return { ...parts, isStored, openMember, restore };
+}
+
+test('a device that closes right after its first refusal stores the doubt', async () => {
+  const { isStored, openMember, pass, restore, world } = await openMembers();
+  await restore();
+  const member = await openMember();
+  member.lead();
+  await pass(100);
+  expect(member.status().unsent).toBe(2);
+  await world.value(member.engine.close());
+  expect(isStored()).toBe(true);
+});
+
+test('a former leader shares the doubt of its successor, and does not erase it', async () => {
+  const { isStored, openMember, pass, restore, world } = await openMembers();
+  const [former, successor] = [await openMember(), await openMember()];
+  former.lead();
+  await pass();
+  former.resign();
+  await restore();
+  successor.lead();
+  await pass(70_000);
+  expect(former.status().unsent).toBe(2);
+  successor.resign();
+  await world.value(former.engine.close());
+  expect(isStored()).toBe(true);
+});
+
+test('the doubt of a former leader ends when its successor has synced', async () => {
+  const { isStored, openMember, pass, restore, world } = await openMembers();
+  const [former, successor] = [await openMember(), await openMember()];
+  former.lead();
+  await pass();
+  former.engine.pause();
+  const hub = await restore();
+  former.engine.resume();
+  await pass();
+  former.resign();
+  expect(isStored()).toBe(true);
+  successor.lead();
+  await world.value(hub.engine.confirmRestore());
+  await pass(70_000);
+  expect([hub.get('late'), former.status().unsent]).toEqual([1, 0]);
+  await world.value(former.engine.close());
+  expect(isStored()).toBe(false);
 });
