@@ -386,5 +386,9 @@ describe.skipIf(!has('postgres') || programs === undefined)('with a role for the
     await streams.close();
     await streams.start(from, to, ['t']);
     expect(await readable(to, to.owner), 'a grant by hand stays').toEqual(['rejected']);
+    await to.run(`grant select (tableoid) on coxswain.rejected to ${to.owner}`);
+    await streams.close();
+    await streams.start(from, to, ['t']);
+    expect(await readable(to, to.owner), 'a grant with the mark of 0.9.0 ends').toEqual([]);
   });
 });

@@ -1,9 +1,12 @@
 // What 0.9.0 stores about a device's grants, and about a restore of the site or of its hub.
 import { expect, test } from 'vitest';
+import { DeviceSession } from '../../src/sync/peers/device-session.ts';
 import { NAMESPACES, openHub } from '../support/sync/open-hub.ts';
 
 const ACCESS = `{"format":1,"denied":["prices","north"],
 "hubs":[["hub",[["prices","read"],["shop","write"],["north","none"]]]]}`;
+const DEVICE = `{"format":1,"grants":[{"may":"read","namespaces":["prices"]}],
+"former":["north.*"]}`;
 const RESTORED = '{"format":1,"cause":"point-in-time"}';
 const SENT = `{"format":1,"revision":REVISION,"lastSyncedAt":1577836803001,"clockOffsetMs":-1,
 "held":0,"confirmed":[["prices",REVISION],["shop",REVISION]],"isInDoubt":true}`;
@@ -37,4 +40,12 @@ test('a record of 0.9.0 that doubts the hub makes a confirmed write count as uns
   await proposer.propose({ type: 'write', writes });
   world.lines.cut('hub');
   expect((await openTill({ machine })).status().unsent).toBe(1);
+});
+
+test('a record of 0.9.0 tells a hub which namespaces a device has had before', async () => {
+  const { machine, proposer } = (await openHub()).hub;
+  const writes = [{ namespace: '.sync', key: 'device van', content: Buffer.from(DEVICE) }];
+  await proposer.propose({ type: 'write', writes });
+  const van = new DeviceSession(machine.siteLog, 'van');
+  expect(['north.jobs', 'prices'].map((each) => van.wasGranted(each))).toEqual([true, false]);
 });

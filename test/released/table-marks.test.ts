@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { ADOPTED } from '../../src/databases/mysql/mysql-installer.ts';
 import { readSinkRecord } from '../../src/databases/pipeline/sink-record.ts';
 import { readProgress } from '../../src/databases/shared/copy-progress.ts';
+import { checkMeanings } from '../../src/databases/sink/meanings.ts';
 import { readRegistry } from '../../src/databases/sink/registry.ts';
 import { CREATED_MARK } from '../../src/databases/sink/table-design.ts';
 import { isReplaced } from '../../src/databases/sink/table-marks.ts';
@@ -42,4 +43,14 @@ test('the record that 0.9.0 has stored in a custom sink is still found', () => {
   const progress = readFileSync(new URL('sink-record-0.9.json', import.meta.url), 'utf8');
   const record = { places: ['prices'], keepsRows: true, cutOverAtMs: 1_799_000_000_000 };
   expect(readSinkRecord(readProgress(progress))).toEqual(record);
+});
+
+test('a zone that 0.9.0 has recorded for local times is still refused for a timestamptz', () => {
+  const rows = JSON.parse(readFileSync(new URL('local-zones-0.9.json', import.meta.url), 'utf8'));
+  const [{ feeds }] = readRegistry(new Map(rows)).entries;
+  const dialect = { hasZone: () => true, syntax: { dialect: 'postgres' } };
+  const from = { dialect: 'mysql', type: 'timestamptz', converter: { zone: 'Europe/Berlin' } };
+  const tables = [{ name: 't', stored: { id: 't' }, columns: [{ name: 'v', source: 'v', from }] }];
+  expect(checkMeanings(dialect, { source: {}, tables }, [])).toEqual([]);
+  expect(checkMeanings(dialect, { source: {}, tables }, feeds).join()).toContain('gained a zone');
 });

@@ -271,7 +271,7 @@ test.each([
   expect([await losersAt(hub), till.status().state]).toEqual([[], 'current']);
 });
 
-test('a new grant brings the record that was skipped, and not the erased one before it', async () => {
+test('a new grant brings the skipped record, and not the erased one before it', async () => {
   const { hub, openTill, pass, world: on } = await openHub();
   const till = await openTill({ peers: [onDemand('hub')] });
   await loseAtHome(till, hub, { on });
