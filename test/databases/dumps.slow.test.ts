@@ -279,116 +279,26 @@ describe.skipIf(!has('postgres') || programs === undefined)('PostgreSQL', () => 
 });
 
 describe.skipIf(!has('postgres') || programs === undefined)('with a role for the stream', () => {
-  const dumpAs = (role: string, place: Place) => dump(place, '-U', role, '--no-owner', '--no-acl');
-
-  /** The table `t` and the database belong to one role, and the stream has another one. */
+  /** The table `t` belongs to one role, and the stream has another one. */
   async function openOwned(statements: string) {
     const place = await open('postgres', statements);
     const [{ name: owner }, stream] = [await place.addRole(), await place.addRole()];
-    await place.run(`alter database ${place.name} owner to ${owner};
-      alter table t owner to ${owner}; grant all on t to ${stream.name};
-      grant create on database ${place.name} to ${stream.name};
-      grant create on schema public to ${stream.name}`);
+    await place.run(`alter table t owner to ${owner}; grant all on t to ${stream.name};
+      grant create on database ${place.name} to ${stream.name}`);
     return { ...place, owner, database: stream.database, stream: stream.name };
   }
 
-  /** The library's tables whose rows the role may read. */
-  const readable = (place: Place, role: string) =>
-    place.rows(`select relname from pg_class where relnamespace = 'coxswain'::regnamespace
-      and relkind = 'r' and has_any_column_privilege('${role}', oid, 'select')`);
-
-  test('the owner dumps a source and a target with their rows', async () => {
+  test("the owner dumps only as a member of that role, also after a cutover", async () => {
     const [from, to] = [await openOwned(FILLED), await openOwned(TABLE)];
-    await streams.start(from, to, ['t']);
+    const dumpOf = (place) => dump(place, '-U', place.owner);
+    const sync = await streams.start(from, to, ['t']);
     for (const place of [from, to]) {
-      const copy = await open('postgres');
-      load(copy.name, dumpAs(place.owner, place));
-      expect(await copy.rows('select id from t')).toEqual(['1', '2']);
+      expect(() => dumpOf(place)).toThrow('permission denied');
+      await place.run(`grant ${place.stream} to ${place.owner}`);
     }
-  });
-
-  test('the owner of the tables dumps a database that belongs to another role', async () => {
-    const [from, to] = [await openOwned(FILLED), await openOwned(TABLE)];
-    for (const { name, run } of [from, to])
-      await run(`alter database ${name} owner to current_user`);
-    await streams.start(from, to, ['t']);
-    expect(dumpAs(from.owner, from)).toContain('COPY coxswain.change');
-    expect(dumpAs(to.owner, to)).toContain('COPY coxswain.cursor');
-  });
-
-  test('the owner dumps databases that 0.8.0 has set up, after the next start', async () => {
-    const [from, to] = [await openOwned(FILLED), await openOwned(TABLE)];
-    await (await streams.start(from, to, ['t'])).close();
-    for (const place of [from, to]) {
-      // That release has the same tables, and grants nothing.
-      const all = ['schema', 'all tables in schema', 'all sequences in schema'];
-      await place.run(
-        all.map((on) => `revoke all on ${on} coxswain from ${place.owner}`).join(';'),
-      );
-      expect(() => dumpAs(place.owner, place)).toThrow('permission denied');
-    }
-    await streams.start(from, to, ['t']);
-    expect(dumpAs(from.owner, from)).toContain('COPY coxswain.change');
-    expect(dumpAs(to.owner, to)).toContain('COPY coxswain.cursor');
-  });
-
-  test('the owner dumps two-way tables', async () => {
-    const [one, other] = [await openOwned(FILLED), await openOwned(TABLE)];
-    const right = 'set on parameter session_replication_role';
-    const roles = `${one.stream}, ${other.stream}`;
-    await one.run(`grant ${right} to ${roles}`);
-    await using _ = { [Symbol.asyncDispose]: () => one.run(`revoke ${right} from ${roles}`) };
-    const databases = { primary: one.database, secondary: other.database };
-    await using sync = await syncTwoWay({ ...databases, tables: ['t'], conflicts: 'primaryWins' });
-    await sync.caughtUp();
-    expect(dumpAs(other.owner, other)).toContain('COPY coxswain.row_version');
-  });
-
-  test('the owner dumps created tables that it has taken over after a cutover', async () => {
-    const [from, to] = [await open('postgres', FILLED), await openOwned(TABLE)];
-    await to.run('drop table t');
-    const sync = await streams.start(from, to, ['t'], { createTables: true });
-    expect(await readable(to, to.owner)).toEqual([]);
+    expect(dumpOf(from)).toContain('COPY coxswain.change');
     await sync.cutOver({ quietMs: 0 });
     await sync.uninstall();
-    await to.run(`alter table t owner to ${to.owner}`);
-    expect(dumpAs(to.owner, to)).toContain('coxswain cut over');
-  });
-
-  test('a mere reader of the tables sees no rejected rows and no change records', async () => {
-    const [from, to] = [await openOwned(FILLED), await openOwned(TABLE)];
-    const { name } = await to.addRole();
-    for (const place of [from, to]) await place.run('grant select on t to public');
-    await streams.start(from, to, ['t']);
-    expect([await readable(from, name), await readable(to, name)]).toEqual([[], []]);
-  });
-
-  test.each([
-    ['may not read', ''],
-    [
-      'sees only in part',
-      'grant select on secret to public; alter table secret enable row level security',
-    ],
-  ])('the owner loses its access once a table is replicated that it %s', async (_, rules) => {
-    const [from, to] = [await openOwned(FILLED), await openOwned(TABLE)];
-    await streams.start(from, to, ['t']);
-    expect(await readable(to, to.owner)).toEqual(['cursor', 'rejected']);
-    for (const { run, stream } of [from, to]) {
-      await run(`create table secret (id int primary key);
-        alter table secret owner to ${stream}; ${rules}`);
-    }
-    for (const table of ['secret', 't']) {
-      await streams.close();
-      await streams.start(from, to, [table]);
-      expect([await readable(from, from.owner), await readable(to, to.owner)]).toEqual([[], []]);
-    }
-    await to.run(`grant select on coxswain.rejected to ${to.owner}`);
-    await streams.close();
-    await streams.start(from, to, ['t']);
-    expect(await readable(to, to.owner), 'a grant by hand stays').toEqual(['rejected']);
-    await to.run(`grant select (tableoid) on coxswain.rejected to ${to.owner}`);
-    await streams.close();
-    await streams.start(from, to, ['t']);
-    expect(await readable(to, to.owner), 'a grant with the mark of 0.9.0 ends').toEqual([]);
+    expect(dumpOf(to)).toContain('coxswain cut over');
   });
 });

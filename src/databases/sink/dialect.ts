@@ -68,11 +68,6 @@ export interface StreamStore {
   removeStream(stream: string): DialectResult<void>;
   /** Drops the tables, if the role may. */
   uninstall(): DialectResult<void>;
-  /**
-   * For a database whose tables only their creator may read: lets the owners of the `replicated`
-   * tables dump it. The caller holds `TargetCatalog.lock`.
-   */
-  shareWithOwners?(replicated: readonly string[]): DialectResult<void>;
 
   /** Returns each table that has rejected rows, and their number. */
   countRejected(stream: string): DialectResult<readonly (readonly ColumnValue[])[]>;

@@ -372,7 +372,6 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
     for (const entry of [own, ...moved]) {
       yield* wait(streams.setProgress(entryName(entry.stream), writeEntry(entry)));
     }
-    if (install) yield* shareWithOwners(session);
     const writer = new StreamWriter(this.#dialect, schema, {
       claim,
       mode,
@@ -566,30 +565,16 @@ export class SqlSink<Column extends StoredColumn> implements ChangeSink {
   }
 
   forget(stream: string, signal: AbortSignal): Promise<string | undefined> {
-    const { install } = this.#options;
-    return this.#dialect.transact('origin', signal, function* (session) {
-      const { catalog, streams } = session;
+    return this.#dialect.transact('origin', signal, function* ({ catalog, streams }) {
       yield* wait(catalog.setMarks?.([], stream));
       if (!(yield* wait(streams.isInstalled()))) return undefined;
       const stored = yield* wait(streams.readCursor(stream, true));
       yield* wait(streams.removeStream(stream));
       yield* wait(streams.removeStream(entryName(stream)));
       if (isEmpty(yield* loadRegistry(streams))) yield* wait(streams.uninstall());
-      else if (install) yield* shareWithOwners(session);
       return stored?.cursor;
     });
   }
-}
-
-/** The lock comes first, so that the last of several streams that start sees all their tables. */
-function* shareWithOwners<Column extends StoredColumn>({
-  catalog,
-  streams,
-}: SinkSession<Column>): SinkWork<void> {
-  if (streams.shareWithOwners === undefined) return;
-  yield* wait(catalog.lock?.());
-  const { entries } = yield* loadInstalledRegistry(streams);
-  yield* wait(streams.shareWithOwners(entries.flatMap(({ feeds }) => feeds.map((it) => it.table))));
 }
 
 function misuse(call: string, first: string): CoxswainError {

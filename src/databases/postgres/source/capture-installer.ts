@@ -12,7 +12,6 @@ import { readerOf, type SourceReaderInfo } from '../../shared/reader-registry.ts
 import type { SqlConnection, SqlDatabase } from '../../shared/sql-database.ts';
 import { BEGIN_IN_SOURCE, list, SCHEMA } from '../../shared/sql-text.ts';
 import { inTransaction, withConnection } from '../../shared/transaction.ts';
-import { shareWithOwners } from '../share-with-owners.ts';
 import type { PostgresSourceTable } from './source-table.ts';
 import {
   CREATE_SCHEMA,
@@ -75,9 +74,6 @@ const INSTALLED = `
   from (select ${OUR_SCHEMA} as n) s, lateral (
     select count(*) as tables, bool_and(has_table_privilege(oid, 'delete')) as can_write
     from pg_class where relnamespace = n and relname in ('change', 'reader', 'source')) t`;
-
-/** The tables and sequences of a source, including the versions of two-way tables. */
-const DUMPED = ['change', 'change_id_seq', 'reader', 'source', 'row_version'];
 
 /** The functions that capture changes, and whether this role may drop them. */
 const FUNCTIONS = `
@@ -172,11 +168,8 @@ export class CaptureInstaller {
   /** Creates what is missing and upgrades what is old, if it may. Warns of what remains to do. */
   async install(tables: readonly PostgresSourceTable[], signal: AbortSignal): Promise<void> {
     const { database, install, notify } = this.#options;
-    const replicated = tables.map(({ catalog }) => catalog.sql);
-    const share = (connection: SqlConnection) =>
-      shareWithOwners(connection, { own: DUMPED, replicated, trigger: ROW_TRIGGER });
     const found = await inTransaction(database, BEGIN_IN_SOURCE, signal, async (connection) => {
-      if (install) await this.#createTables(connection).then(() => share(connection));
+      if (install) await this.#createTables(connection);
       const wake = notify ? await readWakeTrigger(connection) : 'safe';
       return { captures: await readCaptures(connection, tables), wake };
     });
@@ -192,8 +185,6 @@ export class CaptureInstaller {
       const fact = `changes of ${shape.name} are missed if they are made ${writers}`;
       this.#warn(`${fact}; run as the owner of the table: ${enableAlways(catalog)}`);
     }
-    // A stream that has started meanwhile could not see these triggers.
-    if (found.captures.some(({ id }) => id === undefined)) await this.runLocked(signal, share);
     if (found.wake === 'safe') return;
     if (install) await this.runLocked(signal, (each) => each.query(CREATE_WAKE_TRIGGER.join(';')));
     else if (found.wake === 'harmful') {

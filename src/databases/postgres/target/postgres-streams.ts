@@ -5,7 +5,6 @@ import { hashText, quoteText, SCHEMA } from '../../shared/sql-text.ts';
 import type { StoredCursor, StoredRejection, StreamStore } from '../../sink/dialect.ts';
 import { toAscii } from '../../sink/registry.ts';
 import type { CursorRows } from '../../sink/schema.ts';
-import { shareWithOwners } from '../share-with-owners.ts';
 import { tryQuery } from './postgres-attempt.ts';
 
 /** Runs a statement for each row of a list, and returns those for which it fails. */
@@ -161,10 +160,6 @@ export class PostgresStreams implements StreamStore {
   async uninstall(): Promise<void> {
     const tables = `drop table ${SCHEMA}.cursor, ${SCHEMA}.rejected`;
     await tryQuery(this.#connection, `${tables}; drop function if exists ${SCHEMA}.try_rows`);
-  }
-
-  shareWithOwners(replicated: readonly string[]): Promise<void> {
-    return shareWithOwners(this.#connection, { own: ['cursor', 'rejected'], replicated });
   }
 
   async countRejected(stream: string): Promise<SqlResult['rows']> {
