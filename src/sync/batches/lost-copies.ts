@@ -33,7 +33,7 @@ export function followedIn(
   hub: string,
   { readOnly = [] }: HubFields,
 ): readonly string[] {
-  return readOnly.filter((namespace) => site.sharesOnlyWith(hub, namespace));
+  return readOnly.filter((namespace) => site.takesOnlyFrom(hub, namespace));
 }
 
 /** Adds an absence for each lost key that `changes` do not delete already. */

@@ -1,4 +1,5 @@
 // A device's copies of what its restored hub has lost, in a read-only namespace.
+import { VersionReceiver } from 'coxswain/sync';
 import { expect, test } from 'vitest';
 import { GRANTS, NAMESPACES, openHub } from '../../../support/sync/open-hub.ts';
 
@@ -69,6 +70,26 @@ test.each([
   await restore();
   expect(pricesAt(till)).toEqual(expected);
   if (namespaces.includes('prices')) expect(pricesAt(screen)).toEqual(expected);
+});
+
+test('a second peer that has sent nothing does not keep a device from its hub', async () => {
+  const { connect, restore, till } = await openShop();
+  till.engine.addPeer({ site: 'screen' });
+  await connect();
+  await restore();
+  expect(pricesAt(till)).toEqual(BACKED_UP);
+});
+
+test('a device that is a hub keeps what its own device has written', async () => {
+  const receiverOf = (namespace) => new VersionReceiver({ proposer: till.proposer, namespace });
+  const { connect, hub, pass, till, world } = await openShop({ engine: { receiverOf } });
+  await till.engine.devices.add('scanner', ALL);
+  const scanner = await world.site('scanner', { namespaces: NAMESPACES, peers: ['till'] });
+  await scanner.keys('prices').set('cake', 4);
+  await connect();
+  await hub.engine.devices.update('till', { grants: [...GRANTS, ...GRANTS] });
+  await pass();
+  expect([till, scanner].map((site) => site.get('cake', 'prices'))).toEqual([4, 4]);
 });
 
 test('a key comes back although the device has purged its lost deletion', async () => {

@@ -66,6 +66,22 @@ test.each(VALUES)('the key %j stays if its site has written it again', async (va
   expect(await settle()).toEqual([undefined, undefined]);
 });
 
+test.each([
+  ['a new lease', true],
+  ['no lease', false],
+])('a lost write that beats a new one with %s does not end the key', async (_, isLeased) => {
+  const { restore, settle } = await openLeased('online');
+  const till = await restore('empty');
+  till.engine.pause();
+  till.skewMs = -50_000;
+  const lease = await till.keys().grant(600_000);
+  await till.keys().set('presence', 'again', isLeased ? { lease } : {});
+  till.engine.resume();
+  expect(await settle()).toEqual(['online', 'online']);
+  await till.keys().revoke(lease);
+  expect(await settle()).toEqual(isLeased ? [undefined, undefined] : ['online', 'online']);
+});
+
 test('a permanent write with the labels of a leased one stays permanent', async () => {
   const { hub, restore, settle } = await openLeased('online');
   const till = await restore('with the lease');
