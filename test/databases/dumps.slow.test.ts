@@ -288,7 +288,7 @@ describe.skipIf(!has('postgres') || programs === undefined)('with a role for the
     return { ...place, owner, database: stream.database, stream: stream.name };
   }
 
-  test("the owner dumps only as a member of that role, also after a cutover", async () => {
+  test('the owner dumps only as a member of that role, also after a cutover', async () => {
     const [from, to] = [await openOwned(FILLED), await openOwned(TABLE)];
     const dumpOf = (place) => dump(place, '-U', place.owner);
     const sync = await streams.start(from, to, ['t']);

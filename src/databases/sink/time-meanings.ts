@@ -69,7 +69,9 @@ export function findTimeProblem(
   }
   if (hasZoneConverter && pair.from === 'shown' && converter.zone === formerZone) {
     const fact = "the target's type has gained a zone, so the same { zone } would move each time";
-    const remedy = "start once with 'asIs' if that zone is right for the new type too";
+    const remedy =
+      "if that zone is right for the new type too, start once with 'asIs', and read the target " +
+      'only after the next start with { zone } has caught up';
     return `${fact}; ${adviseForShown(column, serverZone)}; ${remedy}`;
   }
   if (hasZoneConverter && pair.from === 'shown' && !isExact(serverZone)) {
