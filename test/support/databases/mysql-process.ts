@@ -53,7 +53,8 @@ export async function startMysql(
   const folder = mkdtempSync(join(tmpdir(), `coxswain-${kind}-`));
   const remove = () => rmSync(folder, { recursive: true, force: true });
   const place = ['--no-defaults', `--datadir=${folder}/data`, `--user=${userInfo().username}`];
-  const options = [...place, ...COMMON, ...SETTINGS[kind]];
+  // A server that starts deletes the temporary tables in its tmpdir, also those of other servers.
+  const options = [...place, `--tmpdir=${folder}`, ...COMMON, ...SETTINGS[kind]];
   try {
     if (kind === 'mysql')
       await run(program, [...options, '--skip-log-bin', '--initialize-insecure']);
