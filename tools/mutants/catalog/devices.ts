@@ -16,8 +16,8 @@ export const DEVICES: readonly Mutant[] = fromRows('docs/guide/devices.md', [
     'device-writes-what-it-may-only-read',
     'a hub applies the changes that a device has made to a read-only namespace',
     ADMIT,
-    'batch.versions.filter(({ namespace }) => admitted.has(namespace))',
-    'batch.versions',
+    'admitted.has(namespace),',
+    'namespace !== undefined,',
   ],
   [
     'device-vouches-for-others',
