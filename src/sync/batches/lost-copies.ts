@@ -27,7 +27,7 @@ const LOST =
   'the hub has lost changes in a restore, to keys that this device may only read. The device ' +
   "now has the hub's values, and keeps the lost ones in its conflict records";
 
-/** The namespaces that must equal the hub's. If a second peer shares one, a copy may be its own. */
+/** The namespaces that must equal the hub's. In the others, a copy may have a second source. */
 export function followedIn(
   site: LocalSite,
   hub: string,

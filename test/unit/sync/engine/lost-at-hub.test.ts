@@ -1,5 +1,4 @@
 // A device's copies of what its restored hub has lost, in a read-only namespace.
-import { VersionReceiver } from 'coxswain/sync';
 import { expect, test } from 'vitest';
 import { GRANTS, NAMESPACES, openHub } from '../../../support/sync/open-hub.ts';
 
@@ -81,8 +80,7 @@ test('a second peer that has sent nothing does not keep a device from its hub', 
 });
 
 test('a device that is a hub keeps what its own device has written', async () => {
-  const receiverOf = (namespace) => new VersionReceiver({ proposer: till.proposer, namespace });
-  const { connect, hub, pass, till, world } = await openShop({ engine: { receiverOf } });
+  const { connect, hub, pass, till, world } = await openShop();
   await till.engine.devices.add('scanner', ALL);
   const scanner = await world.site('scanner', { namespaces: NAMESPACES, peers: ['till'] });
   await scanner.keys('prices').set('cake', 4);

@@ -5,15 +5,21 @@ import { openHub } from '../../../support/sync/open-hub.ts';
 const VALUES = [['online'], [{ isOnline: true }]];
 
 /** A till with two images: from before its lease, and from before the key with that lease. */
-async function openLeased(value) {
+async function openLeased(value, { isContested = false } = {}) {
   const { hub, openTill, pass, world } = await openHub();
   let till = await openTill();
   await till.keys().set('order', 1);
+  if (isContested) await hub.keys().set('presence', 'none');
   await pass();
   const images = { 'before the lease': await till.image(), empty: undefined };
   const lease = await till.keys().grant(600_000);
   images['with the lease'] = await till.image();
+  till.engine.pause();
+  await pass();
+  if (isContested) await hub.keys().set('presence', 'concurrent');
+  await pass();
   await till.keys().set('presence', value, { lease });
+  till.engine.resume();
   await pass();
   expect(hub.get('presence')).toEqual(value);
   return {
@@ -67,19 +73,30 @@ test.each(VALUES)('the key %j stays if its site has written it again', async (va
 });
 
 test.each([
-  ['a new lease', true],
-  ['no lease', false],
-])('a lost write that beats a new one with %s does not end the key', async (_, isLeased) => {
-  const { restore, settle } = await openLeased('online');
-  const till = await restore('empty');
+  ['empty', true],
+  ['empty', false],
+  ['with the lease', true],
+  ['with the lease', false],
+])('a lost write that beats a new one leaves its lifetime: %s, %s', async (image, isLeased) => {
+  const { lease: oldLease, restore, settle } = await openLeased('online');
+  const till = await restore(image);
   till.engine.pause();
   till.skewMs = -50_000;
   const lease = await till.keys().grant(600_000);
   await till.keys().set('presence', 'again', isLeased ? { lease } : {});
   till.engine.resume();
+  await settle();
+  await till.keys().revoke(oldLease);
   expect(await settle()).toEqual(['online', 'online']);
   await till.keys().revoke(lease);
   expect(await settle()).toEqual(isLeased ? [undefined, undefined] : ['online', 'online']);
+});
+
+test("a lost write that has won a conflict ends, although it replaces the hub's", async () => {
+  const { hub, restore, settle } = await openLeased('online', { isContested: true });
+  expect(hub.latest('presence').settled).toBe(true);
+  await restore('before the lease');
+  expect(await settle()).toEqual([undefined, undefined]);
 });
 
 test('a permanent write with the labels of a leased one stays permanent', async () => {
