@@ -39,8 +39,8 @@ export function* begunRunIsRetried(history: History): Iterable<Finding> {
   if (history.jobWrites === undefined || history.hasEvent('clock-step', 'boot-clock')) return;
   for (const attempts of runsOf(history)) {
     const { endMs, id, nextMs = 0, startMs } = attempts.at(-1) as JobAttempt;
-    // An attempt may count although its work has not started.
-    const counted = attempts.filter(({ isInterrupted }) => !isInterrupted);
+    // An attempt may count although its work has not started, or its process has closed since.
+    const counted = attempts.filter(({ end, isInterrupted }) => !isInterrupted || end === 'threw');
     if (history.jobWrites.has(id) || counted.length >= MAX_ATTEMPTS - 1) continue;
     if (isExcused(history, startMs, nextMs)) continue;
     if (longestStretch(history.samplesIn(endMs, nextMs), isWhole) > RETRY_MS) {

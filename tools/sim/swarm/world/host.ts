@@ -2,6 +2,7 @@
 
 import type { OwnMachines } from '../../../../src/cluster/index.ts';
 import type { MemberNode } from '../../../../src/cluster/member/member-proposer.ts';
+import { whenAborted } from '../../../../src/host/index.ts';
 import { Random } from '../../../../src/testkit/simulator/plan/random.ts';
 import type { Build } from '../application/shop.ts';
 import { failureOf } from '../history.ts';
@@ -96,9 +97,12 @@ export class Host {
     world.note(`${id} starts with ${JSON.stringify(build)}`);
     const hasMissedStep = this.offsetMs !== this.#seenOffsetMs;
     history.starts.push({ host: id, atMs: world.now, clockErrorMs, hasMissedStep });
-    const failed = (error: unknown) => this.#failed(process, error);
+    // A member that stops may need seconds to close, and by then the cause may have ended.
+    let faultsAtStop: readonly Fault[] | undefined;
+    const failed = (error: unknown) => this.#failed(process, error, faultsAtStop);
     const own = application.partsOf?.(process);
     void process.open(application.machinesOf(process), own).then((cluster) => {
+      whenAborted(cluster.signal, () => (faultsAtStop = [...this.faults]));
       cluster.closed.catch(failed);
       if (!process.ended.aborted) application.start(process);
     }, failed);
@@ -144,7 +148,7 @@ export class Host {
     if (this.process === process) this.kill();
   }
 
-  #failed(process: HostProcess, error: unknown): void {
+  #failed(process: HostProcess, error: unknown, faultsAtStop: readonly Fault[] = []): void {
     if (process.ended.aborted) return;
     const world = this.#world;
     const { faults, id, isDamaged, standing } = this;
@@ -156,7 +160,7 @@ export class Host {
         outcome: Object(error).outcome,
         host: id,
         atMs: world.now,
-        faults: [...faults],
+        faults: [...new Set([...faultsAtStop, ...faults])],
         isDamaged,
       });
     }

@@ -12,7 +12,7 @@ const MISTAKES: readonly Mistake[] = [
   ({ steps }, key) => steps.update(key, () => ({ isLost: true })),
   ({ steps }, key) => {
     const kept: object[] = [];
-    steps.update(key, (row) => kept.push(row));
+    steps.update(key, (row) => void kept.push(row));
     for (const row of kept) Object.assign(row, { isLost: true });
   },
   async ({ steps }, key) => steps.delete(await Promise.resolve(key)),
