@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
 import { MessageCodec } from '../../../../src/sync/codec/message-codec.ts';
 import { DeviceSession } from '../../../../src/sync/peers/device-session.ts';
-import { GRANTS, openHub } from '../../../support/sync/open-hub.ts';
+import { GRANTS, NAMESPACES, openHub } from '../../../support/sync/open-hub.ts';
 
 const refusal = (code, text) => ({ code, message: expect.stringContaining(text) });
 
@@ -114,4 +114,23 @@ test('a device may make its hub create 2,000 receivers', async () => {
   const device = new DeviceSession((await KvMachine.create()).siteLog, 'till');
   for (let count = 0; count < 2000; count++) device.countNewNamespace();
   expect(() => device.countNewNamespace()).toThrow('may open no more');
+});
+
+test('a discarded write returns to its device if another device delivers it later', async () => {
+  const { hub, openTill, pass, world } = await openHub();
+  await hub.engine.devices.add('manager', { grants: [{ may: 'write', namespaces: ['*'] }] });
+  const till = await openTill({ peers: ['manager'] });
+  const manager = await world.site('manager', { namespaces: NAMESPACES, peers: ['till'] });
+  await till.keys('prices').set('tea', 3);
+  await pass();
+  till.engine.removePeer('manager');
+  manager.engine.removePeer('till');
+  till.engine.addPeer({ site: 'hub', addresses: ['hub'] });
+  await pass();
+  await world.value(till.engine.discardUnsent('prices'));
+  await pass();
+  expect([till.get('tea', 'prices'), till.status().state]).toEqual([undefined, 'current']);
+  manager.engine.addPeer({ site: 'hub', addresses: ['hub'] });
+  await pass();
+  expect([hub, till].map((site) => site.get('tea', 'prices'))).toEqual([3, 3]);
 });
