@@ -99,7 +99,8 @@ const SEEDS: Partial<Record<Layer, number>> = { sites: 500, listed: 150, wallet:
 export const PROFILE_OF: Partial<Record<Layer, string>> = { listed: 'bootstrap', wallet: 'wallet' };
 
 const STORE_FOLDERS: readonly string[] = ['src/disk/', 'src/file/', 'src/level/'];
-const OF_MACHINES = /^src\/(machines\/|cluster\/(member\/member-|rules\/(co|rep|machine-)))/;
+const OF_MACHINES =
+  /^src\/(machines\/|released\/|cluster\/(member\/member-|rules\/(co|rep|machine-)))/;
 const OF_TRANSACTIONAL =
   /^src\/(node\/\w+\/(evaluation|session-forecast)|machines\/(machine|recorder|state)\/)/;
 const OF_CHANGE_SETS = /^src\/machines\/hosting\/(calls\/call-evaluator|core\/change-entries)/;

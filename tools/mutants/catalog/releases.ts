@@ -53,8 +53,15 @@ const ROWS: readonly Row[] = [
   ],
   [
     'old-caller-meets-new-input',
-    'a changed command runs with the input of an old caller',
+    'a replay gives a changed command the input that the previous definition took',
     'src/released/command-reader.ts',
+    'since < handler.since && handler.refusesEarlier',
+    'false',
+  ],
+  [
+    'leader-runs-an-old-input',
+    'the leader runs a changed command with the input of an old caller',
+    'src/machines/machine/turn.ts',
     'since < handler.since && handler.refusesEarlier',
     'false',
   ],

@@ -47,6 +47,19 @@ test('a chain of three migrates step by step, each with its own migrate', () => 
   });
 });
 
+test('a replay refuses the logged call of an old caller, once its command has changed', () => {
+  const state = () => ({ sum: 0 });
+  const Old = defineMachine({ state, commands: { add: (it, n) => (it.sum += n) } });
+  const add = { since: 2, run: (it, { n }) => (it.sum += n) };
+  const New = defineMachine({ previous: Old, state, commands: { add } });
+  const machine = replayMachine(New);
+  machine.apply(Old.call('add', 2), entry(1));
+  const reply = machine.apply(Old.call('add', 4), entry(2));
+  machine.apply(New.call('add', { n: 3 }), entry(2));
+  expect(machine.state).toEqual({ sum: 5 });
+  expect(reply).toContainEqual(expect.stringContaining('has changed it; upgrade this caller'));
+});
+
 test('the commands and snapshots of a deleted definition are refused by name', async () => {
   const call = First.call('book', ['1A', 'Ann']);
   expect(() => replayMachine(Deleted).apply(call, entry(1))).toThrow('Put it back as previous');
