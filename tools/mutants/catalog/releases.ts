@@ -32,10 +32,10 @@ const ROWS: readonly Row[] = [
   ],
   [
     'deleted-version-breaks-a-chain',
-    'the first part of an incremental snapshot needs a deleted definition',
-    'src/machines/hosting/core/defined-part.ts',
-    'meta.hasMore !== true && this.#isDeleted',
-    'this.#isDeleted',
+    'an incremental restore is refused if it begins in a previous version that is deleted',
+    'src/machines/machine/machine-base.ts',
+    'this.load(this.loader(meta?.hasMore), chunks)',
+    'this.load(this.loader(), chunks)',
   ],
   [
     'previous-is-ignored',

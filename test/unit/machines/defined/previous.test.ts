@@ -1,5 +1,6 @@
 // What `defineMachine` accepts as `previous`, and what `replayMachine` does with it.
-import { createMemoryCluster, defineMachine, replayMachine } from 'coxswain';
+import { Readable } from 'node:stream';
+import { createMemoryCluster, defineMachine, LargeMap, replayMachine } from 'coxswain';
 import { expect, test } from 'vitest';
 import { Deleted, First, Second, secondWith } from '../../../support/cluster/seats.ts';
 
@@ -67,6 +68,26 @@ test('the commands and snapshots of a deleted definition are refused by name', a
     yield* replayMachine(First).snapshot();
   }
   await expect(Deleted.create().restore(chunks())).rejects.toThrow('Put it back as previous');
+});
+
+test('an incremental snapshot of a replay may begin in a deleted version', async () => {
+  const shop = {
+    state: () => new LargeMap(),
+    commands: { add: (rows, key) => void rows.set(key, 1) },
+  };
+  const Old = defineMachine(shop);
+  const New = defineMachine({ ...shop, previous: Old });
+  const source = replayMachine(New);
+  source.apply(Old.call('add', 'early'), entry(1));
+  const first = [...source.snapshot()];
+  source.apply(New.call('add', 'late'), { ...entry(2), index: 2 });
+  const changes = [...source.changesSince(1)];
+
+  const machine = replayMachine(defineMachine({ ...shop, previous: 1 }));
+  await expect(machine.restore(Readable.from(first))).rejects.toThrow('Put it back as previous');
+  await machine.restore(Readable.from(first), { hasMore: true });
+  await machine.restoreChanges(Readable.from(changes));
+  expect([...machine.state.keys()]).toEqual(['early', 'late']);
 });
 
 test.each([Second, Deleted])('a new cluster of bare nodes gets the newest state', async (Box) => {
