@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type LeaderView, planMembers } from '../../src/cluster/rules/index.ts';
+import { expectedIn, type LeaderView, planMembers } from '../../src/cluster/rules/index.ts';
 
 const members = [...'abcde'].map((id) => ({ id, address: id }));
 
@@ -146,4 +146,10 @@ test('a member is not told that it is refused because the list has its former ad
   const { refusals, warnings } = planMembers(movedView({ address: 'new', store: '3' }));
   expect([...refusals]).toEqual([]);
   expect(warnings).toEqual([expect.stringContaining('e is at new in its own list')]);
+});
+
+test('the cluster waits for a member that heals, even if no list names it', () => {
+  const { records } = planMembers(view(0, 0, 0)).step;
+  const abandoned = { id: 'f', isJoining: true, stores: [] };
+  expect(expectedIn([...records, abandoned], [])).toEqual(['e']);
 });

@@ -39,7 +39,6 @@ export const HEALING: readonly Mutant[] = [
     name: 'healing-member-does-not-count',
     bug: 'a version is activated while a member heals',
     source: 'docs/guide/troubleshooting.md',
-    profile: 'releases',
     edits: [
       {
         file: 'src/cluster/rules/growth.ts',
