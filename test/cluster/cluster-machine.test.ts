@@ -249,3 +249,20 @@ test('a tick from before version 11 is replayed with its shared generator', asyn
   const entry = new EntryContext({ index: 3, term: 1, timeMs: 5 }, { wallMsOf: () => 0 });
   expect(await drawAtOneTick(10, false)).toEqual([entry.random(), entry.random()]);
 });
+
+test('a tick fires no timer of a paused machine whose log holds commands', async () => {
+  const machine = await create({ box: drawing(0) });
+  const log = { machineVersion: machine.version, wallMsOf: () => 0 };
+  const at = (index: number, timeMs: number) => new EntryContext({ index, term: 1, timeMs }, log);
+  machine.apply({ type: 'raise-machines', versions: [['box', 1]] }, at(1, 0));
+  machine.apply({ type: 'machine', machine: 'box', call: ['start', 1, undefined] }, at(2, 0));
+  const pause = { type: 'pause-machine', machine: 'box', from: 1, version: 1, source: 'a' };
+  await machine.apply({ ...pause, waitMs: 1000 }, at(3, 0));
+  expect(machine.stages.paused).toEqual(['box']);
+  await machine.tick(at(4, 5));
+  expect(machine.find('box').machine.state.drawn).toEqual([]);
+  const resume = { type: 'resume-machine', machine: 'box', pause: 3, isActivated: false };
+  await machine.apply(resume, at(5, 5));
+  await machine.tick(at(6, 5));
+  expect(machine.find('box').machine.state.drawn).toHaveLength(1);
+});

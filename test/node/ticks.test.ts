@@ -122,6 +122,10 @@ describe('a deadline of the state machine', () => {
     const logged = leader.status().last - before;
     expect(logged).toBeGreaterThan(50);
     expect(logged).toBeLessThanOrEqual(101);
+    // Unlike a stream of new deadlines, it gets no burst at the start.
+    const [times = []] = ticks();
+    const gapsMs = times.slice(1).map((timeMs, at) => timeMs - (times[at] ?? 0));
+    expect(Math.min(...gapsMs)).toBe(20);
     expect(await world.value(leader.propose('5'))).toMatchObject({ result: 1 });
   });
 
