@@ -3,6 +3,8 @@ import { ConflictDetector, type ConflictResolver, resolvers } from 'coxswain/con
 import { followEngine, SyncMonitor } from 'coxswain/monitor';
 import { PullStrategy, PushStrategy, type VersionReceiverOptions } from 'coxswain/sync';
 import { expect, test } from 'vitest';
+import { loadChecksum } from '../../../src/lib/checksum.ts';
+import { MessageCodec } from '../../../src/sync/codec/message-codec.ts';
 import { type Line, loggerInto, MergingSites } from '../../support/sync/merging-sites.ts';
 import { Site } from '../../support/sync/site.ts';
 import { SyncWorld } from '../../support/sync/sync-world.ts';
@@ -231,9 +233,11 @@ test.each([
   await world.close();
 });
 
-test('a site whose decision a merge has replaced is current once its loser has left', async () => {
+/** The site eu decides a conflict, and then gets the merge of us, which replaces that. */
+async function replacedDecision(prepare?: (world: SyncWorld) => void) {
   const eu = { receiver: { resolver: acceptSource() } };
   const sites = await MergingSites.open({ eu, us: {}, ap: {} });
+  prepare?.(sites.world);
   await sites.set('eu', { a: 1 });
   await sites.set('us', { b: 1 });
   await sites.send('us', 'ap');
@@ -241,8 +245,24 @@ test('a site whose decision a merge has replaced is current once its loser has l
   await sites.send('ap', 'eu');
   await sites.send('us', 'eu');
   expect(sites.at.eu.get('k')).toEqual({ a: 1, b: 1 });
+  return sites;
+}
+
+test('a site whose decision a merge has replaced is current once its loser has left', async () => {
+  const sites = await replacedDecision();
   expect(sites.at.eu.status('us').state).toBe('syncing');
   await sites.send('eu', 'us', 'us');
+  expect(sites.at.eu.status('us').state).toBe('current');
+});
+
+test('a replaced decision does not count as unsent if the peer takes no losers', async () => {
+  const codec = new MessageCodec(await loadChecksum());
+  const withoutLosers = (message) =>
+    codec.encode({ ...message, header: { ...message.header, takesLosers: undefined } });
+  const sites = await replacedDecision(({ lines }) => {
+    lines.onRequest = ({ bytes }) => withoutLosers(codec.decodeRequest(bytes));
+    lines.onResponse = ({ bytes }) => withoutLosers(codec.decodeResponse(bytes));
+  });
   expect(sites.at.eu.status('us').state).toBe('current');
 });
 
