@@ -1,12 +1,17 @@
 // What 0.9.0 stores about a device's grants, and about a restore of the site or of its hub.
 import { expect, test } from 'vitest';
 import { DeviceSession } from '../../src/sync/peers/device-session.ts';
+import { owedLosers } from '../../src/sync/protocol/index.ts';
+import { SyncMetadata } from '../../src/sync/protocol/metadata/sync-metadata.ts';
 import { NAMESPACES, openHub } from '../support/sync/open-hub.ts';
 
 const ACCESS = `{"format":1,"denied":["prices","north"],
 "hubs":[["hub",[["prices","read"],["shop","write"],["north","none"]]]]}`;
 const DEVICE = `{"format":1,"grants":[{"may":"read","namespaces":["prices"]}],
 "former":["north.*"]}`;
+const FROM = `{"format":1,"namespaces":["prices"],"known":{},"marks":[],"hasLines":true,
+"place":{"cursor":{"site":"van@1","revision":7,"mark":1},"namespaces":["prices"]},
+"hasLosers":true,"owesLosers":["north"],"grantedAt":1}`;
 const RESTORED = '{"format":1,"cause":"point-in-time"}';
 const SENT = `{"format":1,"revision":REVISION,"lastSyncedAt":1577836803001,"clockOffsetMs":-1,
 "held":0,"confirmed":[["prices",REVISION],["shop",REVISION]],"isInDoubt":true}`;
@@ -48,4 +53,12 @@ test('a record of 0.9.0 tells a hub which namespaces a device has had before', a
   await proposer.propose({ type: 'write', writes });
   const van = new DeviceSession(machine.siteLog, 'van');
   expect(['north.jobs', 'prices'].map((each) => van.wasGranted(each))).toEqual([true, false]);
+});
+
+test('a record of 0.9.0 tells a hub which losers a device still owes from 0.8.0', async () => {
+  const { machine, proposer } = (await openHub()).hub;
+  const writes = [{ namespace: '.sync', key: 'from van', content: Buffer.from(FROM) }];
+  await proposer.propose({ type: 'write', writes });
+  const header = { site: 'van@1', namespaces: ['prices'], takesLosers: true };
+  expect(owedLosers(new SyncMetadata(machine.siteLog, []), header)).toEqual(['north']);
 });

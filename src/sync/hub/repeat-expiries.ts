@@ -1,6 +1,6 @@
 // Ends a device's keys with a TTL or a lease in the namespaces that it may now only read.
 import { EXPIRY, hasRunOut, hasTtl, leaseOfWriter } from '../../kv/internal.ts';
-import { siteNameOf } from '../../versions/index.ts';
+import { siteNameOf, type Version } from '../../versions/index.ts';
 import { isSameDot } from '../../versions/internal.ts';
 import type { DeviceSession } from '../peers/device-session.ts';
 import {
@@ -20,13 +20,12 @@ export async function repeatExpiries(
   { versions }: VersionBatch,
   { grantedAt, readOnly }: NonNullable<SiteHeader['access']>,
 ): Promise<void> {
-  const expired = versions.filter(hasRunOut).flatMap(({ key, namespace, parents }) => {
+  const expired = versions.filter(hasRunOut).flatMap((end) => {
+    const { key, namespace } = end;
     const local = readOnly.includes(namespace) ? site.log.latest(namespace, key) : undefined;
-    if (local === undefined || !(hasTtl(local) || leaseOfWriter(local) !== undefined)) return [];
-    const { dot } = local.stamp;
-    const isOwn = siteNameOf(dot.site) === device.site;
-    const isCurrent = parents.some((each) => isSameDot(each, dot));
-    return isOwn && isCurrent ? { namespace, key, revision: local.revision } : [];
+    if (local === undefined || !isTemporary(local) || !isBasedOn(end, local)) return [];
+    const isOwn = siteNameOf(local.stamp.dot.site) === device.site;
+    return isOwn ? { namespace, key, revision: local.revision } : [];
   });
   // This member may not have heard of a revocation yet.
   const granted = { namespace: METADATA_NAMESPACE, key: device.grantsKey, revision: grantedAt };
@@ -40,4 +39,13 @@ export async function repeatExpiries(
       conditions: [...keys, granted],
     });
   }
+}
+
+/** False for a leased key that is a merge, or that release 0.8 has written: it has no label. */
+export function isTemporary(version: Version): boolean {
+  return hasTtl(version) || leaseOfWriter(version) !== undefined;
+}
+
+export function isBasedOn({ parents }: Version, { stamp }: Version): boolean {
+  return parents.some((each) => isSameDot(each, stamp.dot));
 }

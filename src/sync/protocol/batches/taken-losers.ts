@@ -1,22 +1,38 @@
 // When a grant returns, a device sends all of its conflict records in that namespace, because it
 // cannot tell which of them its hub has skipped. The hub may have erased the others since.
 import { ownerOfRecords } from '../../../lib/grants.ts';
-import type { Version } from '../../../versions/index.ts';
+import { siteNameOf, type Version } from '../../../versions/index.ts';
 import { covers } from '../../../versions/internal.ts';
-import type { VersionBatch } from '../formats/messages.ts';
+import type { SiteHeader, VersionBatch } from '../formats/messages.ts';
 import type { SyncMetadata } from '../metadata/sync-metadata.ts';
 import { knownIn } from './site-knowledge.ts';
 
 /** The versions in a device's batch, except for the records that this hub has had before. */
 export function withoutTakenLosers(
   metadata: SyncMetadata,
+  header: SiteHeader,
   { after, versions }: VersionBatch,
 ): readonly Version[] {
   const { since = 0, whole = [] } = after?.losers ?? {};
-  // After an upgrade, the knowledge also covers the records that release 0.8 has never sent.
   if (since === 0) return versions;
-  const known = new Map(whole.map((each) => [each, knownIn(metadata, each)]));
+  const owed = owedLosers(metadata, header);
+  const taken = whole.filter((each) => !owed.includes(each));
+  const known = new Map(taken.map((each) => [each, knownIn(metadata, each)]));
   return versions.filter(({ namespace, stamp }) => {
     return !covers(known.get(ownerOfRecords(namespace) ?? '') ?? {}, stamp.dot);
   });
+}
+
+/** The namespaces in which a hub's knowledge may cover records that release 0.8 has not sent. */
+export function owedLosers(
+  metadata: SyncMetadata,
+  { access, namespaces, site, takesLosers }: SiteHeader,
+): readonly string[] {
+  const device = siteNameOf(site);
+  const { record } = metadata.recordOf(device);
+  if (record === undefined || !takesLosers) return [];
+  if (record.hasLosers) return record.owesLosers ?? [];
+  return [...namespaces, ...(access?.ungranted ?? [])].filter((namespace) =>
+    Object.keys(knownIn(metadata, namespace)).some((id) => siteNameOf(id) === device),
+  );
 }

@@ -28,6 +28,8 @@ export interface CheckpointBasis {
   readonly hasLines?: true;
   /** Missing if the peer or this site ran release 0.8 or older, and so sent no losers. */
   readonly hasLosers?: true;
+  /** The namespaces whose losers from before that upgrade a device has not been able to send. */
+  readonly owesLosers?: readonly string[];
   /** The revision of a device's grants. */
   readonly grantedAt?: number;
   /** The namespaces in which those grants have let the cursor skip the device's writes. */

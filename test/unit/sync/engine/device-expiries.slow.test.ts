@@ -116,3 +116,30 @@ test.each(['online', { isOnline: true }])(
     expect([till.status().state, warnings]).toEqual(['current', []]);
   },
 );
+
+// The hub cannot tell that such a key has a lease, and takes no other deletion from a reader.
+test('the end of a lease that the hub does not repeat counts as unsent', async () => {
+  const { hub, openTill, pass, warnings } = await openHub();
+  const till = await openTill();
+  const lease = await till.keys().grant(600_000);
+  await pass();
+  till.engine.pause();
+  await pass();
+  await hub.keys().set('presence', { room: 1 });
+  await till.keys().set('presence', { isOnline: true }, { lease });
+  till.engine.resume();
+  await pass();
+  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
+  await pass();
+  await till.keys().revoke(lease);
+  await pass();
+  expect([hub.get('presence'), till.get('presence')]).toEqual([
+    { isOnline: true, room: 1 },
+    undefined,
+  ]);
+  expect(till.status()).toMatchObject({ state: 'syncing', unsent: 1 });
+  expect(warnings).toEqual([expect.stringContaining('keys that it may only read')]);
+  await hub.engine.devices.update('till', { grants: GRANTS });
+  await pass();
+  expect([hub.get('presence'), till.status().state]).toEqual([undefined, 'current']);
+});

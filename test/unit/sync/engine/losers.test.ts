@@ -334,12 +334,17 @@ test.each([
   expect(await plan(Buffer.isBuffer(bytes) ? bytes : conflictRecords().encode(record))).toEqual([]);
 });
 
-test('a site of 0.8.0 is sent no record, and gets it after its upgrade', async () => {
-  const { eu, us } = await pair();
+/** Until the lines are healed, all sites act like release 0.8. */
+function takeNoLosers({ lines }) {
   const asOld = (message) =>
     codec.encode({ ...message, header: { ...message.header, takesLosers: undefined } });
-  world.lines.onRequest = ({ bytes }) => asOld(codec.decodeRequest(bytes));
-  world.lines.onResponse = ({ bytes }) => asOld(codec.decodeResponse(bytes));
+  lines.onRequest = ({ bytes }) => asOld(codec.decodeRequest(bytes));
+  lines.onResponse = ({ bytes }) => asOld(codec.decodeResponse(bytes));
+}
+
+test('a site of 0.8.0 is sent no record, and gets it after its upgrade', async () => {
+  const { eu, us } = await pair();
+  takeNoLosers(world);
   await loseAtHome(us, eu);
   await run(us, 'push', 'eu');
   expect([eu.latest('k').settled, await losersAt(eu)]).toEqual([true, []]);
@@ -348,4 +353,32 @@ test('a site of 0.8.0 is sent no record, and gets it after its upgrade', async (
   expect(us.status().state).toBe('syncing');
   await run(us, 'push', 'eu');
   expect([await losersAt(eu), us.status().state]).toEqual([['us k'], 'current']);
+});
+
+test.each([
+  ['read-only', mayWrite('prices')],
+  ['not shared', { grants: mayWrite('prices').grants.slice(1) }],
+])('a record of 0.8.0 is sent once if its namespace is %s at the upgrade', async (_, narrow) => {
+  const { hub, openTill, pass, world: on } = await openHub();
+  async function grant(grants) {
+    await hub.engine.devices.update('till', grants);
+    await pass();
+  }
+  takeNoLosers(on);
+  const till = await openTill({ peers: [onDemand('hub')] });
+  await loseAtHome(till, hub, { on });
+  till.engine.removePeer('hub');
+  till.engine.addPeer({ site: 'hub', addresses: ['hub'] });
+  await till.keys().set('later', 1);
+  await pass();
+  await grant(narrow);
+  on.lines.heal();
+  await till.keys('prices').set('tea', 1);
+  await pass(70_000);
+  expect(await losersAt(hub)).toEqual([]);
+  await grant(mayWrite('shop'));
+  expect([await losersAt(hub), till.status().state]).toEqual([['till k'], 'current']);
+  await eraseAt(hub, pass);
+  for (const grants of [narrow, mayWrite('shop')]) await grant(grants);
+  expect([await losersAt(hub), till.status().state]).toEqual([[], 'current']);
 });

@@ -108,3 +108,25 @@ test('a permanent write with the labels of a leased one stays permanent', async 
   await restore('empty');
   expect(await settle()).toEqual(['for good', 'for good']);
 });
+
+// All sites know that deadline from the label, so the value must not outlast it.
+test('a lost write with a TTL that beats a permanent one keeps its TTL', async () => {
+  const { hub, openTill, pass, world } = await openHub();
+  const before = await openTill();
+  await before.keys().set('link', 'temporary', { ttlMs: 600_000 });
+  await pass();
+  await world.value(before.engine.close());
+  const till = await openTill();
+  till.engine.pause();
+  till.skewMs = -50_000;
+  await till.keys().set('link', 'permanent');
+  till.engine.resume();
+  await pass(70_000);
+  expect([till.get('link'), hub.get('link')]).toEqual(['temporary', 'temporary']);
+  await pass(600_000);
+  const { machine, machineVersion, term } = till;
+  machine.tick({ index: 0, term, timeMs: world.clock.wallMs(), machineVersion, random: () => 0 });
+  await pass();
+  expect([till.get('link'), hub.get('link')]).toEqual([undefined, undefined]);
+  expect(hub.machine.siteLog.sizeOf('shop.conflicts')).toBe(1);
+});
