@@ -59,6 +59,5 @@ test('a record of 0.9.0 tells a hub which losers a device still owes from 0.8.0'
   const { machine, proposer } = (await openHub()).hub;
   const writes = [{ namespace: '.sync', key: 'from van', content: Buffer.from(FROM) }];
   await proposer.propose({ type: 'write', writes });
-  const header = { site: 'van@1', namespaces: ['prices'], takesLosers: true };
-  expect(owedLosers(new SyncMetadata(machine.siteLog, []), header)).toEqual(['north']);
+  expect(owedLosers(new SyncMetadata(machine.siteLog, []), 'van')).toEqual(['north']);
 });

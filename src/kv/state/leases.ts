@@ -94,10 +94,6 @@ export class Leases {
     }
   }
 
-  get hasAnyKeys(): boolean {
-    return this.#leaseOf.size > 0;
-  }
-
   hasKeys(id: number): boolean {
     return (this.#keysOf.get(id)?.size ?? 0) > 0;
   }

@@ -2,7 +2,7 @@
 // cursor may have passed them: the namespace was not shared at that time. Each version is read
 // once.
 
-import { isExpiry } from '../../kv/internal.ts';
+import { hasRunOut } from '../../kv/internal.ts';
 import { type Dot, type SiteLog, siteNameOf, type Version } from '../../versions/index.ts';
 import { ownVector, writesIn } from '../../versions/internal.ts';
 import { hasConflictAbout } from '../conflict-records/stored-conflict.ts';
@@ -96,9 +96,8 @@ export class SkippedChanges {
     // Both sites have deleted the key. A deletion that has beaten a value has a conflict record.
     const wasDeleted = settled && deleted && log.latest(namespace, key, revision - 1)?.deleted;
     if (wasDeleted && !hasConflictAbout(log, namespace, key)) return undefined;
-    // The end of a TTL counts only if the write that has ended is unconfirmed. The end of a lease
-    // counts until the hub has repeated it, which the hub cannot do for every key.
-    const writes = isExpiry(version)
+    // The end of a TTL or a lease counts only if the write that has ended is unconfirmed.
+    const writes = hasRunOut(version)
       ? Object.fromEntries(version.parents.map((dot) => [dot.site, dot.revision]))
       : writesIn(version);
     return Object.entries(ownVector(log))

@@ -118,7 +118,7 @@ test.each(['online', { isOnline: true }])(
 );
 
 // The hub cannot tell that such a key has a lease, and takes no other deletion from a reader.
-test('the end of a lease that the hub does not repeat counts as unsent', async () => {
+test('the hub warns of the end of a lease that it does not repeat', async () => {
   const { hub, openTill, pass, warnings } = await openHub();
   const till = await openTill();
   const lease = await till.keys().grant(600_000);
@@ -137,7 +137,6 @@ test('the end of a lease that the hub does not repeat counts as unsent', async (
     { isOnline: true, room: 1 },
     undefined,
   ]);
-  expect(till.status()).toMatchObject({ state: 'syncing', unsent: 1 });
   expect(warnings).toEqual([expect.stringContaining('keys that it may only read')]);
   await hub.engine.devices.update('till', { grants: GRANTS });
   await pass();

@@ -382,3 +382,19 @@ test.each([
   for (const grants of [narrow, mayWrite('shop')]) await grant(grants);
   expect([await losersAt(hub), till.status().state]).toEqual([[], 'current']);
 });
+
+test('a record of 0.8.0 is sent if its namespace is not replicated at the upgrade', async () => {
+  const { hub, openTill, pass, world: on } = await openHub();
+  takeNoLosers(on);
+  let till = await openTill({ peers: [onDemand('hub')] });
+  await loseAtHome(till, hub, { on });
+  await till.keys().set('later', 1);
+  await run(till, 'push', 'hub', on);
+  on.lines.heal();
+  for (const namespaces of [['prices'], ['prices', 'shop']]) {
+    await on.value(till.engine.close());
+    till = await openTill({ machine: till.machine, namespaces });
+    await pass(70_000);
+  }
+  expect([await losersAt(hub), till.status().state]).toEqual([['till k'], 'current']);
+});
