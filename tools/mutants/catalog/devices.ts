@@ -3,6 +3,7 @@ import { fromRows, type Mutant } from '../mutant.ts';
 
 const ADMIT = 'src/sync/hub/admit.ts';
 const DEVICE_SCAN = 'src/sync/protocol/batches/device-scan.ts';
+const TAKEN_LOSERS = 'src/sync/protocol/batches/taken-losers.ts';
 
 export const DEVICES: readonly Mutant[] = fromRows('docs/guide/devices.md', [
   [
@@ -81,5 +82,26 @@ export const DEVICES: readonly Mutant[] = fromRows('docs/guide/devices.md', [
     'src/sync/protocol/formats/peer-record.ts',
     'isRescan && gaps.length === 0',
     'isRescan',
+  ],
+  [
+    'erased-record-is-taken-again',
+    'a hub takes a conflict record that it has erased, when a grant returns',
+    TAKEN_LOSERS,
+    'if (since === 0) return versions;',
+    'if (since >= 0) return versions;',
+  ],
+  [
+    'owed-record-counts-as-taken',
+    'a hub drops a conflict record that release 0.8 has never sent',
+    TAKEN_LOSERS,
+    'return record.owesLosers ?? [];',
+    'return [];',
+  ],
+  [
+    'kept-leased-key-is-silent',
+    'a hub keeps a key whose lease has ended, and does not warn',
+    ADMIT,
+    'return !isTemporary(local);',
+    'return false;',
   ],
 ]);
