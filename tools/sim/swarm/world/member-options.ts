@@ -13,7 +13,8 @@ export const READ_LEASE_MS = 100;
 const DAY_MS = 86_400_000;
 
 const SHORT_LOG = { keepEntries: 5, keepBytes: 0, chunkBytes: 4096 };
-/** Reordered chunks arrive at about ten a second, and the load for a filling disk has megabytes. */
+/** Reordered chunks arrive at about ten a second, and these faults write megabytes. */
+const HEAVY_LOADS: readonly string[] = ['filling-disk', 'congested-links'];
 const LARGE_CHUNKS = { chunkBytes: 256 * 1024 };
 const FREQUENT_SNAPSHOTS = { everyEntries: 40, expansionFactor: 0 };
 
@@ -51,7 +52,7 @@ function tuningOf(world: Environment): NonNullable<WorldSetup['member']> {
       scrubEveryMs: world.has('scrubbing') ? SCRUB_EVERY_MS : 0,
       snapshot: {
         ...(world.has('snapshots') && SHORT_LOG),
-        ...(world.plan.events.some(({ kind }) => kind === 'filling-disk') && LARGE_CHUNKS),
+        ...(world.plan.events.some(({ kind }) => HEAVY_LOADS.includes(kind)) && LARGE_CHUNKS),
         ...(world.has('frequent-snapshots') && FREQUENT_SNAPSHOTS),
       },
       limits: world.has('small-window') ? { memoryWindowBytes: 4096 } : {},
