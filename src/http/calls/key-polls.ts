@@ -18,7 +18,7 @@ import {
 } from '../protocol/index.ts';
 import { type BuiltAnswer, CATCH_UP, type Subscription } from './long-polls.ts';
 
-/** What the objects of a version take on the heap, until the answer is encoded. */
+/** What a version's objects, or an error, take on the heap until the answer is encoded. */
 const OBJECT_BYTES = 1024;
 const WAITING: WireReply = [RETURNED, 0];
 
@@ -80,10 +80,14 @@ function look(
         return reply(item);
       } catch (error) {
         hasNews = true;
+        room -= OBJECT_BYTES;
+        heldBytes += OBJECT_BYTES;
         return [FAILED, encodeError(error)];
       }
     };
   const changesOf = ([name, isPrefix, after]: PollItem): WireReply => {
+    // The next poll asks again. The errors for all watches of a poll would block the event loop.
+    if (room <= 0) return [RETURNED, [after, []]];
     const at = name.indexOf('/');
     requirePrefix(principal, 'read', name.slice(0, Math.max(0, at)), name.slice(at + 1));
     if (after > keys.revision) throw aheadError(after, keys.revision);
