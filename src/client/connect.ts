@@ -118,6 +118,7 @@ export function createClient(
   readonly maxRequestBytes: number | undefined;
   readonly sites: SiteNames | undefined;
   ready(options: WaitOptions): Promise<void>;
+  greetEach(options: WaitOptions): Promise<boolean>;
   scanChannel(): ScanChannel;
   eachMember(): readonly KvProposer[];
   isOwnToken(authorization: string | undefined): boolean;
@@ -255,6 +256,18 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
 
   scanChannel(): ScanChannel {
     return new RemoteScan(this.#link, this.#ended.signal);
+  }
+
+  /** Like `ready`, but it tries each address once. False if no member has answered in time. */
+  greetEach(options: WaitOptions): Promise<boolean> {
+    const limits = { clock: this.#link.clock, closing: this.#ended.signal };
+    return withWaitOptions('connect', options, limits, async (signal) => {
+      for (let left = this.#link.endpoints.length; left > 0 && !signal.aborted; left--) {
+        const [{ status }] = await Promise.allSettled([this.#link.greet()]);
+        if (status === 'fulfilled') return true;
+      }
+      return false;
+    }).catch(() => false);
   }
 
   /** Resolves when a member has answered. Without `timeoutMs` it waits as long as that takes. */

@@ -16,7 +16,8 @@ import { WorkerBackend } from './worker/worker-backend.ts';
  * their cluster by themselves, from the list in `members`.
  *
  * With `shared`, several processes may open the data directory, and one of them runs the member.
- * With `urls` it opens a worker instead, which is not a member, and waits for none.
+ * With `urls` it opens a worker instead, which is not a member. A worker waits up to a second for
+ * the first answer of a member, and opens without one too.
  *
  * Rejects with ERR_INVALID_OPTION, ERR_TRANSPORT (a port is in use), ERR_WRONG_CLUSTER,
  * ERR_STORE_LOCKED, or another error of `FileStorage.open` or of `openStorage`.

@@ -16,6 +16,7 @@ import type { WorkerSettings } from '../options/settings.ts';
 
 const TAKEN =
   'another process has the port in COXSWAIN_HTTP, so this worker serves no probes and no metrics';
+const GREETING_MS = 1000;
 const OF_WORKER = "Send this worker's token as the bearer token.";
 
 export class WorkerBackend implements Backend {
@@ -33,6 +34,7 @@ export class WorkerBackend implements Backend {
   readonly #client: ReturnType<typeof createClient>;
   /** From the options. A member of 0.8.0 does not name its site. */
   readonly #given: SiteNames;
+  readonly #greeting: Promise<void>;
   #server: Server | undefined;
   #isClosing = false;
 
@@ -51,6 +53,7 @@ export class WorkerBackend implements Backend {
       }
       logger.warn({ address: http && formatAddress(http) }, TAKEN);
     }
+    await backend.#greeting;
     return backend;
   }
 
@@ -81,7 +84,9 @@ export class WorkerBackend implements Backend {
       isMember: false,
     });
     // The first answer brings the revision at which watches begin. Calls report their own errors.
-    this.#client.ready({ timeoutMs: 10_000 }).catch(() => undefined);
+    this.#greeting = this.#client.greetEach({ timeoutMs: GREETING_MS }).then((isAnswered) => {
+      if (!isAnswered) this.#client.ready({ timeoutMs: 10_000 }).catch(() => undefined);
+    });
   }
 
   get knowsSite(): boolean {
