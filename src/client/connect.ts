@@ -258,16 +258,11 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
     return new RemoteScan(this.#link, this.#ended.signal);
   }
 
-  /** Like `ready`, but it tries each address once. False if no member has answered in time. */
+  /** Like `ready`, but it gives up soon. False if no member with a leader has answered in time. */
   greetEach(options: WaitOptions): Promise<boolean> {
     const limits = { clock: this.#link.clock, closing: this.#ended.signal };
-    return withWaitOptions('connect', options, limits, async (signal) => {
-      for (let left = this.#link.endpoints.length; left > 0 && !signal.aborted; left--) {
-        const [{ status }] = await Promise.allSettled([this.#link.greet()]);
-        if (status === 'fulfilled') return true;
-      }
-      return false;
-    }).catch(() => false);
+    const greet = (signal: AbortSignal) => this.#link.greetEach(signal);
+    return withWaitOptions('connect', options, limits, greet).catch(() => false);
   }
 
   /** Resolves when a member has answered. Without `timeoutMs` it waits as long as that takes. */

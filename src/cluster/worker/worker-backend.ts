@@ -39,9 +39,9 @@ export class WorkerBackend implements Backend {
   #isClosing = false;
 
   /** Also opens the port in `http`. Rejects with ERR_INVALID_OPTION or ERR_TRANSPORT. */
-  static async open(settings: WorkerSettings): Promise<WorkerBackend> {
+  static async open(settings: WorkerSettings, wiring?: ClientWiring): Promise<WorkerBackend> {
     const { http, logger, mayBeTaken } = settings;
-    const backend = new WorkerBackend(settings);
+    const backend = new WorkerBackend(settings, wiring);
     try {
       if (http !== undefined) backend.endpoints.prepare();
       // The port alone must not keep a script from ending.
