@@ -86,7 +86,7 @@ function look(
       }
     };
   const changesOf = ([name, isPrefix, after]: PollItem): WireReply => {
-    // The next poll asks again. The errors for all watches of a poll would block the event loop.
+    // Creating an error for every watch would block the event loop. The next poll asks again.
     if (room <= 0) return [RETURNED, [after, []]];
     const at = name.indexOf('/');
     requirePrefix(principal, 'read', name.slice(0, Math.max(0, at)), name.slice(at + 1));

@@ -23,7 +23,7 @@ export async function repeatExpiries(
   const expired = versions.filter(hasRunOut).flatMap((end) => {
     const { key, namespace } = end;
     const local = readOnly.includes(namespace) ? site.log.latest(namespace, key) : undefined;
-    if (local === undefined || !isTemporary(local) || !isBasedOn(end, local)) return [];
+    if (local === undefined || !hasLifetimeLabel(local) || !isBasedOn(end, local)) return [];
     const isOwn = siteNameOf(local.stamp.dot.site) === device.site;
     return isOwn ? { namespace, key, revision: local.revision } : [];
   });
@@ -41,8 +41,8 @@ export async function repeatExpiries(
   }
 }
 
-/** False for a leased key that is a merge, or that release 0.8 has written: it has no label. */
-export function isTemporary(version: Version): boolean {
+/** A leased key has no label if it is a merge, or if release 0.8 has written it. */
+export function hasLifetimeLabel(version: Version): boolean {
   return hasTtl(version) || leaseOfWriter(version) !== undefined;
 }
 

@@ -101,7 +101,7 @@ export const DEVICES: readonly Mutant[] = fromRows('docs/guide/devices.md', [
     'kept-leased-key-is-silent',
     'a hub keeps a key whose lease has ended, and does not warn',
     ADMIT,
-    'return !isTemporary(local);',
+    'return !hasLifetimeLabel(local);',
     'return false;',
   ],
 ]);
