@@ -19,6 +19,8 @@ export interface Backend {
   readonly maxCommandBytes?: number | undefined;
   /** `birth` is the instance ID of the cluster, as far as this process knows it. */
   readonly feed: ChangeFeed & { readonly birth: string | undefined };
+  /** True once the revision of `feed` includes what was written before this process opened. */
+  readonly isCaughtUp: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   /** True if a read with the consistency `local` shows what an earlier process has stored. */

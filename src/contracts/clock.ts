@@ -12,7 +12,7 @@ export interface Clock {
 
   /**
    * Milliseconds since 1970, by the wall clock. It may be wrong or be set: entries are stamped with
-   * it, and nothing else depends on it.
+   * it, and a new process compares it with those stamps to find where its watches begin.
    */
   wallMs(): number;
 

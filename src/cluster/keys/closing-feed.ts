@@ -1,15 +1,18 @@
 // A feed that ends when the cluster begins to close, which is before its member does. A watch that
 // feeds a response would otherwise keep the host's server from draining.
 import { whenAborted } from '../../host/index.ts';
-import type { ChangeFeed } from '../backend.ts';
+import { OpeningRevision } from '../../kv/internal.ts';
+import type { Backend, ChangeFeed } from '../backend.ts';
 
 /** `faultOf` returns the fault that has caused the closing, if one has. */
 export function closingFeed(
-  feed: ChangeFeed,
+  backend: Backend,
   closing: AbortSignal,
   faultOf: () => Error | undefined,
-): ChangeFeed {
+): ChangeFeed & { readonly opening: OpeningRevision } {
+  const { feed } = backend;
   return {
+    opening: new OpeningRevision(backend, closing),
     get revision() {
       return feed.revision;
     },

@@ -39,6 +39,7 @@ export class SharedBackend implements Backend {
   readonly peers: readonly string[];
   readonly fault: Promise<Error>;
   readonly handWritten: readonly (readonly [name: string, calls: UntypedCalls])[];
+  isCaughtUp = false;
   readonly #sockets: SocketFolder;
   readonly #succession: Succession;
   readonly #server: HttpServer;
@@ -194,8 +195,10 @@ export class SharedBackend implements Backend {
   }
 
   /** Learns the revision at which watches begin. Calls report their own errors. */
-  #greet(): Promise<void> {
-    return this.#client.ready({ timeoutMs: GREETING_MS }).catch(() => undefined);
+  async #greet(): Promise<void> {
+    const { wasPrepared } = this.#succession;
+    const [{ status }] = await Promise.allSettled([this.#client.ready({ timeoutMs: GREETING_MS })]);
+    this.isCaughtUp ||= wasPrepared && status === 'fulfilled';
   }
 
   /** While other processes go on, the port in `http` goes on too, and is theirs in a moment. */

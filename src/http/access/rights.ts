@@ -191,11 +191,12 @@ export function checkQueryRights(principal: Principal, query: KvQuery): readonly
       return NO_LEASES;
     case 'namespaces':
     case 'retention':
+    case 'revision':
       return NO_LEASES;
     default:
       throw invalid(
         'a query has the type get, list, history, lock, lease, room, namespaces, settings, ' +
-          'changes or retention',
+          'changes, retention or revision',
       );
   }
 }

@@ -9,6 +9,7 @@ import { KvMachine } from '../machine/kv-machine.ts';
 import type { Ended, WatchedNames } from '../machine/watchers.ts';
 import type { Transaction } from '../state/change-log.ts';
 import { mayBeView } from '../state/rows/row.ts';
+import { openingOf } from './opening-revision.ts';
 import type { Pages } from './pages.ts';
 import {
   decodeAmongOthers,
@@ -97,6 +98,8 @@ export interface WatchStart<V> extends WatchedNames {
   readonly machine: WatchedMachine;
   /** The last revision that was seen. */
   readonly after: number;
+  /** The attempt to find the opening revision, if `after` may be older than that. */
+  readonly opening: Promise<number | undefined> | undefined;
   readonly signal: AbortSignal | undefined;
   /** Reads the revision of the cluster, which this member may not have reached. */
   readonly readRevision: () => Promise<number>;
@@ -173,6 +176,7 @@ export class KvWatch<V> implements AsyncGenerator<KvEvent<V>, void, undefined> {
         this.#start ??= this.#first();
         if (this.#start === undefined || this.#start.signal?.aborted === true) return this.#end();
         if (this.#start.present !== undefined) return this.#readPresent(this.#start.present);
+        if (this.#start.opening !== undefined) return this.#skipHistory(this.#start);
         const value = this.#nextEvent(this.#start);
         if (value === undefined) return this.#wait(this.#start);
         this.#pending.shift()?.({ done: false, value });
@@ -188,6 +192,21 @@ export class KvWatch<V> implements AsyncGenerator<KvEvent<V>, void, undefined> {
     if (start === undefined) return undefined;
     this.#seen = start.after;
     return start;
+  }
+
+  /** Moves the watch to the opening revision, once that is known. */
+  #skipHistory(start: WatchStart<V>): void {
+    this.#endBy(start.signal, () => undefined);
+    void start.opening?.then((revision) => {
+      if (this.#isOver) return;
+      this.#stopWaiting();
+      // This ends the watch, with the member's fault if it has one.
+      if (start.machine.isEnded === true) return this.#wait(start);
+      const opening = revision === undefined ? openingOf(start.machine)?.find() : undefined;
+      this.#start = { ...start, opening };
+      this.#seen = Math.max(this.#seen, revision ?? 0);
+      this.#answer();
+    });
   }
 
   #nextEvent(watched: WatchStart<V>): KvEvent<V> | undefined {

@@ -16,12 +16,13 @@ const TYPES: readonly unknown[] = [
   'settings',
   'changes',
   'retention',
+  'revision',
 ];
 const TEXTS = ['namespace', 'key', 'prefix'] as const;
 const NUMBERS = ['revision', 'version', 'before', 'after', 'limit'] as const;
 
 export type HousekeepingQuery = KvQuery & {
-  readonly type: 'namespaces' | 'settings' | 'changes' | 'retention';
+  readonly type: 'namespaces' | 'settings' | 'changes' | 'retention' | 'revision';
 };
 
 /** Throws ERR_INVALID_OPTION, which names the field. */
@@ -59,6 +60,10 @@ function findFaultInHousekeeping(query: HousekeepingQuery): string | undefined {
     return sizes.every(isWhole)
       ? undefined
       : 'revision, writes and supersededBytes are numbers from 0';
+  }
+  if (query.type === 'revision') {
+    const isValid = Number.isFinite(query.atMs) && isWhole(query.atLeast);
+    return isValid ? undefined : 'atMs is a time, and atLeast is a number from 0';
   }
   if (!isText(query.after ?? '')) return 'after must be the name after which to continue';
   if (query.type === 'changes') {

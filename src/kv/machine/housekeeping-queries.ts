@@ -1,5 +1,5 @@
-// Answers the queries with which operators list namespaces, and plan deletions and rollbacks. Each
-// does a bounded amount of work, however many keys exist.
+// Answers the queries with which operators list namespaces, and plan deletions and rollbacks, and
+// the query for the start of watches. Each does a bounded amount of work, however many keys exist.
 
 import type { Mutable } from '../../lib/short-lived.ts';
 import type { HousekeepingQuery } from '../commands/check-query.ts';
@@ -40,6 +40,8 @@ export function answerHousekeeping(state: KvState, query: HousekeepingQuery): Kv
       return { ...nothing, changes: findChanges(state, query) };
     case 'retention':
       return { ...nothing, shortages: findShortages(state, query) };
+    case 'revision':
+      return { ...nothing, revisionThen: log.revisionAt(query.atMs, query.atLeast) };
   }
 }
 

@@ -49,6 +49,7 @@ export async function backedWorld({ epochMs = 0, size = 3, settings = {} } = {})
       },
       logger,
       hasStoredState: false,
+      isCaughtUp: true,
       addresses: ['test'],
       site: 'main',
       peers: [],
