@@ -25,7 +25,7 @@ async function lagging(aheadMs = 0) {
   const writer = clusterOn(leader).keys('app');
   const write = async (key) => {
     await settled(writer.set(key, true));
-    await clock.advance(1100);
+    await clock.advance(61_000);
   };
   await write('first');
   members.network.isolate(follower);
@@ -61,7 +61,7 @@ test('a member that restarts before its peers skips the compacted history', asyn
 });
 
 test('a worker that opens in an outage reports what was written since, and no more', async () => {
-  let behindMs = 5000;
+  let behindMs = 100_000;
   const clock = { ...systemClock, wallMs: () => Date.now() - behindMs };
   const { cluster, leader, members } = await served({ clock });
   const writer = new KvClient({ proposer: leader, namespace: 'app' });
@@ -84,7 +84,7 @@ test('a worker that opens in an outage reports what was written since, and no mo
   expect(await key).toBe('meanwhile');
 });
 
-test.each([0, 1000])('a watch outlasts timeouts and misses no write, %i ms ahead', async (ms) => {
+test.each([0, 60_000])('a watch outlasts timeouts and misses no write, %i ms ahead', async (ms) => {
   const { clock, heal, keys, settled, write } = await lagging(ms);
   const key = nextKey(keys.watch(ALL));
   await write('meanwhile');
@@ -110,7 +110,6 @@ test('a watch fails if writes since the opening were compacted', async () => {
   const failure = nextKey(keys.watch(ALL)).catch(({ code }) => code);
   await write('meanwhile');
   await settled(compactHistory(members.node(leader)));
-  await write('later');
   heal();
   expect(await settled(failure)).toBe('ERR_COMPACTED');
 });

@@ -1,22 +1,23 @@
-// The revision that the keys had when this process opened the cluster. No watch begins before it.
+// A revision that the keys had before this process opened the cluster. No watch begins before it.
 //
 // A watch begins at the revision that its process knows. In a process that has just started, that
 // is 0 or the revision of an old snapshot, so the watch would replay the history. The cluster's
 // present revision is no substitute, because the watch would then miss what was written while the
-// process waited for a leader. So the cluster looks the revision up by the times of its writes.
+// process waited for a leader. So the watch skips only what is certain to be older: the log that
+// a restarted member replays, and the writes up to one that is older than any error of the clocks.
 import type { Clock, Consistency } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
+import type { KvAnswer } from '../commands/commands.ts';
 import type { KvProposer } from './propose-writes.ts';
 
 const RETRY_MS = 100;
-/** The leader's clock may be behind. A repeated change does less harm than a missing one. */
-const CLOCK_ERROR_MS = 1000;
+/** The default of `maxClockOffsetMs`. An earlier change does less harm than a missing one. */
+const CLOCK_ERROR_MS = 60_000;
 
 export interface OpeningRevisionParts {
   readonly proposer: KvProposer;
   readonly clock: Clock;
-  readonly feed: { readonly revision: number };
   /** True if a `local` read shows the log that this member had stored before it opened. */
   readonly hasStoredState: boolean;
   /** True once the feed is certain to have passed the opening revision. */
@@ -27,8 +28,6 @@ export class OpeningRevision {
   readonly #parts: OpeningRevisionParts;
   readonly #closing: AbortSignal;
   readonly #openedMs: number;
-  /** The feed's revision at the opening. A later one may include writes that a watch needs. */
-  readonly #known: number;
   /** The oldest state that a read has returned. Its reader needs every change after that state. */
   #oldestRead = Number.POSITIVE_INFINITY;
   #attempt: Promise<number | undefined> | undefined;
@@ -38,7 +37,6 @@ export class OpeningRevision {
     this.#parts = parts;
     this.#closing = closing;
     this.#openedMs = parts.clock.wallMs();
-    this.#known = parts.feed.revision;
   }
 
   /** True while the feed's revision may be older than the opening revision. */
@@ -71,12 +69,13 @@ export class OpeningRevision {
   async #ask(): Promise<number | undefined> {
     const { clock, hasStoredState } = this.#parts;
     try {
-      const revisions = await Promise.all([
-        hasStoredState ? this.#revisionAt(this.#openedMs, 'local') : 0,
-        this.#revisionAt(this.#openedMs - CLOCK_ERROR_MS, 'linearizable'),
+      const [stored, agreed] = await Promise.all([
+        hasStoredState ? this.#writeBefore(this.#openedMs, 'local') : undefined,
+        this.#writeBefore(this.#openedMs - CLOCK_ERROR_MS, 'linearizable'),
       ]);
       this.#isFound = true;
-      return Math.min(Math.max(...revisions), this.#oldestRead);
+      const replayed = stored?.revisionThen ?? stored?.revision ?? 0;
+      return Math.min(Math.max(replayed, agreed.revisionThen ?? 0), this.#oldestRead);
     } catch (error) {
       const { code, retryable } = error as CoxswainError;
       // A member of 0.8.0 refuses the query. Other lasting errors reach the watch through its feed.
@@ -87,10 +86,9 @@ export class OpeningRevision {
     }
   }
 
-  async #revisionAt(atMs: number, consistency: Consistency): Promise<number> {
-    const { proposer } = this.#parts;
-    const query = { type: 'revision', atMs, atLeast: this.#known } as const;
-    return (await proposer.read(query, { consistency, signal: this.#closing })).revisionThen ?? 0;
+  #writeBefore(beforeMs: number, consistency: Consistency): Promise<KvAnswer> {
+    const options = { consistency, signal: this.#closing };
+    return this.#parts.proposer.read({ type: 'revision', beforeMs }, options);
   }
 }
 

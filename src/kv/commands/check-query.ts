@@ -62,8 +62,7 @@ function findFaultInHousekeeping(query: HousekeepingQuery): string | undefined {
       : 'revision, writes and supersededBytes are numbers from 0';
   }
   if (query.type === 'revision') {
-    const isValid = Number.isFinite(query.atMs) && isWhole(query.atLeast);
-    return isValid ? undefined : 'atMs is a time, and atLeast is a number from 0';
+    return Number.isFinite(query.beforeMs) ? undefined : 'beforeMs is a time in ms since 1970';
   }
   if (!isText(query.after ?? '')) return 'after must be the name after which to continue';
   if (query.type === 'changes') {

@@ -2,6 +2,7 @@
 // the query for the start of watches. Each does a bounded amount of work, however many keys exist.
 
 import type { Mutable } from '../../lib/short-lived.ts';
+import { siteNameOf } from '../../versions/index.ts';
 import type { HousekeepingQuery } from '../commands/check-query.ts';
 import type {
   KeyChange,
@@ -41,8 +42,20 @@ export function answerHousekeeping(state: KvState, query: HousekeepingQuery): Kv
     case 'retention':
       return { ...nothing, shortages: findShortages(state, query) };
     case 'revision':
-      return { ...nothing, revisionThen: log.revisionAt(query.atMs, query.atLeast) };
+      return { ...nothing, ...findEarlierWrite(state, query.beforeMs) };
   }
+}
+
+/** A write from another site has that site's time, which does not say when it has arrived here. */
+function findEarlierWrite({ log, settings }: KvState, ms: number): Pick<KvAnswer, 'revisionThen'> {
+  for (let at = log.last; at > log.floor; at--) {
+    const row = log.rowAt(at);
+    if (row.createdAt >= ms || row.dot !== at) continue;
+    if (siteNameOf(row.version().stamp.dot.site) === siteNameOf(settings.site)) {
+      return { revisionThen: log.endOf(at) };
+    }
+  }
+  return {};
 }
 
 function listNamespaces(

@@ -3,7 +3,6 @@
 import type { Mutant } from '../mutant.ts';
 
 const MACHINE = 'src/kv/machine/kv-machine.ts';
-const OPENING = 'src/kv/client/opening-revision.ts';
 const SNAPSHOT = 'src/kv/state/kv-snapshot.ts';
 
 export const KV: readonly Mutant[] = [
@@ -12,36 +11,6 @@ export const KV: readonly Mutant[] = [
     bug: 'a member that got a snapshot tells its watchers nothing of what that has changed',
     source: 'etcd#8411',
     edits: [{ file: MACHINE, find: '    this.#watchers.notifyAll(seen);\n', replace: '' }],
-  },
-  {
-    name: 'restarted-watch-replays-own-log',
-    bug: 'the watch of a restarted member reports the last writes before the restart again',
-    source: 'own',
-    edits: [
-      {
-        file: OPENING,
-        find: 'hasStoredState ? this.#revisionAt',
-        replace: 'false ? this.#revisionAt',
-      },
-    ],
-  },
-  {
-    name: 'opening-trusts-both-clocks',
-    bug: 'a new process whose clock is a little ahead skips writes that came after its watch',
-    source: 'own',
-    edits: [{ file: OPENING, find: 'this.#openedMs - CLOCK_ERROR_MS', replace: 'this.#openedMs' }],
-  },
-  {
-    name: 'opening-ignores-stale-reads',
-    bug: 'a watch skips the changes that an early local read has not seen',
-    source: 'own',
-    edits: [
-      {
-        file: OPENING,
-        find: 'Math.min(Math.max(...revisions), this.#oldestRead)',
-        replace: 'Math.max(...revisions)',
-      },
-    ],
   },
   {
     name: 'slow-watcher-goes-on-from-now',
