@@ -131,11 +131,12 @@ test('a watch misses no write that its member applies between two attempts', asy
   const node = members.node(leader);
   const failure = Promise.withResolvers();
   let reads = 0;
+  const isFirst = ({ consistency }) => consistency === 'linearizable' && reads++ === 0;
   const proposer = {
     propose: (command) => node.propose(command),
-    read: (query) => (reads++ === 0 ? failure.promise : node.read(query)),
+    read: (query, options) => (isFirst(options) ? failure.promise : node.read(query, options)),
   };
-  const keys = clusterOn(leader, { proposer, isCaughtUp: false }).keys('app');
+  const keys = clusterOn(leader, { proposer, isCaughtUp: false, hasStoredState: true }).keys('app');
   const key = nextKey(keys.watch(ALL));
   await settled(keys.set('first', true));
   failure.reject({ code: 'ERR_TIMEOUT' });

@@ -31,6 +31,7 @@ export class OpeningRevision {
   /** The oldest state that a read has returned. Its reader needs every change after that state. */
   #oldestRead = Number.POSITIVE_INFINITY;
   #attempt: Promise<number | undefined> | undefined;
+  #replayed: number | undefined;
   #isFound = false;
 
   constructor(parts: OpeningRevisionParts, closing: AbortSignal) {
@@ -69,13 +70,11 @@ export class OpeningRevision {
   async #ask(): Promise<number | undefined> {
     const { clock, hasStoredState } = this.#parts;
     try {
-      const [stored, agreed] = await Promise.all([
-        hasStoredState ? this.#writeBefore(this.#openedMs, 'local') : undefined,
-        this.#writeBefore(this.#openedMs - CLOCK_ERROR_MS, 'linearizable'),
-      ]);
+      // A later attempt could find writes that this member has applied since the first one.
+      if (hasStoredState) this.#replayed ??= await this.#replayedRevision();
+      const agreed = await this.#writeBefore(this.#openedMs - CLOCK_ERROR_MS, 'linearizable');
       this.#isFound = true;
-      const replayed = stored?.revisionThen ?? stored?.revision ?? 0;
-      return Math.min(Math.max(replayed, agreed.revisionThen ?? 0), this.#oldestRead);
+      return Math.min(Math.max(this.#replayed ?? 0, agreed.revisionThen ?? 0), this.#oldestRead);
     } catch (error) {
       const { code, retryable } = error as CoxswainError;
       // A member of 0.8.0 refuses the query. Other lasting errors reach the watch through its feed.
@@ -84,6 +83,12 @@ export class OpeningRevision {
       this.#attempt = undefined;
       return isLasting ? 0 : undefined;
     }
+  }
+
+  /** The replay may run on into new entries, so their times count too, unless none is older. */
+  async #replayedRevision(): Promise<number> {
+    const { revision, revisionThen } = await this.#writeBefore(this.#openedMs, 'local');
+    return revisionThen ?? revision;
   }
 
   #writeBefore(beforeMs: number, consistency: Consistency): Promise<KvAnswer> {

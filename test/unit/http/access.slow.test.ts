@@ -228,6 +228,7 @@ test.each(TABLES)(
       ['read', { type: 'changes', namespace: 'app', prefix: '' }, READ],
       ['read', { type: 'changes', namespace: '.cluster', prefix: '' }, ''],
       ['read', { type: 'retention', writes: 1, supersededBytes: 1 }, `other ${READ}`],
+      ['read', { type: 'revision', beforeMs: 1 }, `other ${READ}`],
       ['propose', { type: 'machine', machine: 'app', call: ['x', 1, 0] }, WRITE],
       ...['epoch', 'restamp', 'forget', 'chunk', 'compose', 'skip', 'birth', 'raise-machines'].map(
         (type) => ['propose', { type }, ''],

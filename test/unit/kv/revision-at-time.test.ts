@@ -27,3 +27,15 @@ test('a query without a time is refused', async () => {
   const ask = await writtenAt([]);
   expect(() => ask(Number.NaN)).toThrow('beforeMs is a time');
 });
+
+test('an old write from another site is no answer, because it may have just arrived', async () => {
+  const own = await TestMachine.create({ site: 'hub@1' });
+  const other = await TestMachine.create({ site: 'till@1' });
+  own.set('own', 'value');
+  other.set('first', 'value');
+  other.set('order', 'value');
+  const [version] = other.machine.query({ type: 'get', namespace: 'n', key: 'order' }).versions;
+  const received = { version, take: 'source', seen: 0 };
+  expect(own.write([{ key: 'order', received }])).toMatchObject({ ok: true, revision: 2 });
+  expect(own.machine.query({ type: 'revision', beforeMs: own.timeMs + 1 }).revisionThen).toBe(1);
+});

@@ -3,6 +3,7 @@
 import type { Mutant } from '../mutant.ts';
 
 const MACHINE = 'src/kv/machine/kv-machine.ts';
+const OPENING = 'src/kv/client/opening-revision.ts';
 const SNAPSHOT = 'src/kv/state/kv-snapshot.ts';
 
 export const KV: readonly Mutant[] = [
@@ -11,6 +12,38 @@ export const KV: readonly Mutant[] = [
     bug: 'a member that got a snapshot tells its watchers nothing of what that has changed',
     source: 'etcd#8411',
     edits: [{ file: MACHINE, find: '    this.#watchers.notifyAll(seen);\n', replace: '' }],
+  },
+  {
+    name: 'restarted-watch-replays-own-log',
+    bug: 'the watch of a restarted member reports the last writes before the restart again',
+    source: 'docs/guide/kv.md',
+    edits: [{ file: OPENING, find: 'if (hasStoredState) this', replace: 'if (false) this' }],
+  },
+  {
+    name: 'opening-trusts-both-clocks',
+    bug: 'a new process whose clock is ahead skips writes that came after its watch',
+    source: 'docs/guide/kv.md',
+    edits: [{ file: OPENING, find: 'this.#openedMs - CLOCK_ERROR_MS', replace: 'this.#openedMs' }],
+  },
+  {
+    name: 'opening-ignores-stale-reads',
+    bug: 'a watch skips the changes that an early local read has not seen',
+    source: 'docs/guide/kv.md',
+    edits: [
+      { file: OPENING, find: 'Math.min(this.#oldestRead, answer.revision)', replace: 'Infinity' },
+    ],
+  },
+  {
+    name: 'opening-trusts-other-sites',
+    bug: 'a new process skips a write that another site delivers after its watch began',
+    source: 'docs/guide/kv.md',
+    edits: [
+      {
+        file: 'src/kv/machine/housekeeping-queries.ts',
+        find: 'siteNameOf(row.version().stamp.dot.site) === siteNameOf(settings.site)',
+        replace: 'true',
+      },
+    ],
   },
   {
     name: 'slow-watcher-goes-on-from-now',
