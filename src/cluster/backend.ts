@@ -21,6 +21,8 @@ export interface Backend {
   readonly feed: ChangeFeed & { readonly birth: string | undefined };
   /** True once the revision of `feed` includes what was written before this process opened. */
   readonly isCaughtUp: boolean;
+  /** How far a member has replayed its stored log, if that member has opened with this process. */
+  readonly replayedRevision?: number | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   /** True if a read with the consistency `local` shows what an earlier process has stored. */

@@ -3,6 +3,7 @@
 import { systemClock } from 'coxswain';
 import { compactHistory, KvClient } from 'coxswain/kv';
 import { expect, test } from 'vitest';
+import { ReplayedKeys } from '../../src/machines/hosting/core/replayed-keys.ts';
 import { OWN_TOKEN as token } from '../support/http/own-token.ts';
 import { listen, served, until } from '../support/http/served.ts';
 import { backedWorld } from '../support/open-cluster/backends.ts';
@@ -10,13 +11,6 @@ import { allReady, listOf, open, tempFolder } from '../support/open-cluster/memb
 
 const ALL = { prefix: '' };
 const nextKey = async (watch) => (await watch.next()).value.versions[0].key;
-
-/** Ends once the wall clock has left the millisecond of the write. */
-async function writeEarlier(keys, key) {
-  await keys.set(key, true);
-  const { createdAt } = await keys.get(key);
-  await until(() => expect(Date.now()).toBeGreaterThan(createdAt));
-}
 
 /** A follower that is cut off has the key `first`, lacks `second`, and opens its `Cluster`. */
 async function lagging(aheadMs = 0) {
@@ -35,12 +29,12 @@ async function lagging(aheadMs = 0) {
   return { ...world, cluster, heal, keys: cluster.keys('app'), write };
 }
 
-test('a restarted member does not replay its log', async () => {
-  const data = tempFolder();
-  const before = await open({ data });
-  await writeEarlier(before.keys('app'), 'old');
+test.each([false, true])('a restarted member skips its log, shared: %s', async (shared) => {
+  const options = { data: tempFolder(), shared };
+  const before = await open(options);
+  await before.keys('app').set('old', true);
   await before.close();
-  const keys = (await open({ data })).keys('app');
+  const keys = (await open(options)).keys('app');
   const watch = keys.watch(ALL);
   await keys.set('new', true);
   expect(await nextKey(watch)).toBe('new');
@@ -50,7 +44,7 @@ test('a member that restarts before its peers skips the compacted history', asyn
   const optionsOf = await listOf('abc');
   const before = await Promise.all([...'abc'].map((id) => open(optionsOf(id))));
   await allReady(before);
-  await writeEarlier(before[0].keys('app'), 'old');
+  await before[0].keys('app').set('old', true);
   await compactHistory(before[0].proposer);
   await Promise.all(before.map((cluster) => cluster.close()));
   const first = await open(optionsOf('a'));
@@ -131,12 +125,11 @@ test('a watch misses no write that its member applies between two attempts', asy
   const node = members.node(leader);
   const failure = Promise.withResolvers();
   let reads = 0;
-  const isFirst = ({ consistency }) => consistency === 'linearizable' && reads++ === 0;
   const proposer = {
     propose: (command) => node.propose(command),
-    read: (query, options) => (isFirst(options) ? failure.promise : node.read(query, options)),
+    read: (query) => (reads++ === 0 ? failure.promise : node.read(query)),
   };
-  const keys = clusterOn(leader, { proposer, isCaughtUp: false, hasStoredState: true }).keys('app');
+  const keys = clusterOn(leader, { proposer, isCaughtUp: false }).keys('app');
   const key = nextKey(keys.watch(ALL));
   await settled(keys.set('first', true));
   failure.reject({ code: 'ERR_TIMEOUT' });
@@ -155,4 +148,16 @@ test('a watch begins at the known revision if the member refuses the query', asy
   const key = nextKey(keys.watch(ALL));
   await settled(keys.set('new', true));
   expect(await settled(key)).toBe('new');
+});
+
+test('a replay ends before the first entry or snapshot that was not stored', () => {
+  const keys = { revision: 5 };
+  const [early, late] = [new ReplayedKeys(keys), new ReplayedKeys(keys)];
+  early.follow(10, 12);
+  late.follow(13, 12);
+  for (const index of [11, 12, 13, 14]) {
+    for (const replayed of [early, late]) replayed.before(index);
+    keys.revision++;
+  }
+  expect([early.revision, late.revision]).toEqual([7, 0]);
 });

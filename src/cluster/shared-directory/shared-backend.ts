@@ -49,6 +49,8 @@ export class SharedBackend implements Backend {
   readonly #ending = new AbortController();
   #running: Promise<void> | undefined;
   #greeting: Promise<void> | undefined;
+  /** A member from a later takeover has also stored what was written after the opening. */
+  #heldAtOpening: Succession['held'];
   #isOpen = false;
   #isLive = true;
   readonly #fault = Promise.withResolvers<Error>();
@@ -111,6 +113,10 @@ export class SharedBackend implements Backend {
 
   get hasStoredState(): boolean {
     return this.#succession.holding?.hasStoredState === true;
+  }
+
+  get replayedRevision(): number | undefined {
+    return this.#heldAtOpening?.member?.replayedRevision;
   }
 
   get node(): Cluster['node'] {
@@ -191,6 +197,7 @@ export class SharedBackend implements Backend {
     await succession.waits.until(isSettled, () => '', { timeoutMs: Number.POSITIVE_INFINITY });
     if (!succession.isStuck) await this.#greet();
     this.#ending.signal.throwIfAborted();
+    this.#heldAtOpening = succession.held;
     this.#isOpen = true;
   }
 

@@ -5,10 +5,9 @@
 // present revision is no substitute, because the watch would then miss what was written while the
 // process waited for a leader. So the watch skips only what is certain to be older: the log that
 // a restarted member replays, and the writes up to one that is older than any error of the clocks.
-import type { Clock, Consistency } from '../../contracts/index.ts';
+import type { Clock } from '../../contracts/index.ts';
 import type { CoxswainError } from '../../errors.ts';
 import { pause } from '../../host/index.ts';
-import type { KvAnswer } from '../commands/commands.ts';
 import type { KvProposer } from './propose-writes.ts';
 
 const RETRY_MS = 100;
@@ -18,8 +17,8 @@ const CLOCK_ERROR_MS = 60_000;
 export interface OpeningRevisionParts {
   readonly proposer: KvProposer;
   readonly clock: Clock;
-  /** True if a `local` read shows the log that this member had stored before it opened. */
-  readonly hasStoredState: boolean;
+  /** The revision up to which this process has replayed a log that was stored before. */
+  readonly replayedRevision?: number | undefined;
   /** True once the feed is certain to have passed the opening revision. */
   readonly isCaughtUp: boolean;
 }
@@ -31,7 +30,6 @@ export class OpeningRevision {
   /** The oldest state that a read has returned. Its reader needs every change after that state. */
   #oldestRead = Number.POSITIVE_INFINITY;
   #attempt: Promise<number | undefined> | undefined;
-  #replayed: number | undefined;
   #isFound = false;
 
   constructor(parts: OpeningRevisionParts, closing: AbortSignal) {
@@ -68,13 +66,12 @@ export class OpeningRevision {
   }
 
   async #ask(): Promise<number | undefined> {
-    const { clock, hasStoredState } = this.#parts;
+    const { clock, proposer } = this.#parts;
+    const query = { type: 'revision', beforeMs: this.#openedMs - CLOCK_ERROR_MS } as const;
     try {
-      // A later attempt could find writes that this member has applied since the first one.
-      if (hasStoredState) this.#replayed ??= await this.#replayedRevision();
-      const agreed = await this.#writeBefore(this.#openedMs - CLOCK_ERROR_MS, 'linearizable');
+      const { revisionThen = 0 } = await proposer.read(query, { signal: this.#closing });
       this.#isFound = true;
-      return Math.min(Math.max(this.#replayed ?? 0, agreed.revisionThen ?? 0), this.#oldestRead);
+      return Math.min(Math.max(revisionThen, this.#parts.replayedRevision ?? 0), this.#oldestRead);
     } catch (error) {
       const { code, retryable } = error as CoxswainError;
       // A member of 0.8.0 refuses the query. Other lasting errors reach the watch through its feed.
@@ -83,17 +80,6 @@ export class OpeningRevision {
       this.#attempt = undefined;
       return isLasting ? 0 : undefined;
     }
-  }
-
-  /** The replay may run on into new entries, so their times count too, unless none is older. */
-  async #replayedRevision(): Promise<number> {
-    const { revision, revisionThen } = await this.#writeBefore(this.#openedMs, 'local');
-    return revisionThen ?? revision;
-  }
-
-  #writeBefore(beforeMs: number, consistency: Consistency): Promise<KvAnswer> {
-    const options = { consistency, signal: this.#closing };
-    return this.#parts.proposer.read({ type: 'revision', beforeMs }, options);
   }
 }
 

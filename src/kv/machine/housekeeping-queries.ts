@@ -48,7 +48,8 @@ export function answerHousekeeping(state: KvState, query: HousekeepingQuery): Kv
 
 /** A write from another site has that site's time, which does not say when it has arrived here. */
 function findEarlierWrite({ log, settings }: KvState, ms: number): Pick<KvAnswer, 'revisionThen'> {
-  for (let at = log.last; at > log.floor; at--) {
+  // Any earlier write will do, so the steps grow.
+  for (let at = log.last; at > log.floor; at -= 1 + ((log.last - at) >>> 10)) {
     const row = log.rowAt(at);
     if (row.createdAt >= ms || row.dot !== at) continue;
     if (siteNameOf(row.version().stamp.dot.site) === siteNameOf(settings.site)) {

@@ -17,7 +17,7 @@ export const KV: readonly Mutant[] = [
     name: 'restarted-watch-replays-own-log',
     bug: 'the watch of a restarted member reports the last writes before the restart again',
     source: 'docs/guide/kv.md',
-    edits: [{ file: OPENING, find: 'if (hasStoredState) this', replace: 'if (false) this' }],
+    edits: [{ file: OPENING, find: 'this.#parts.replayedRevision ?? 0', replace: '0' }],
   },
   {
     name: 'opening-trusts-both-clocks',

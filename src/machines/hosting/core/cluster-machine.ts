@@ -73,6 +73,7 @@ import { KeysPart } from './keys-part.ts';
 import { MachineChanges } from './machine-changes.ts';
 import { MemberRelease } from './member-release.ts';
 import { PurgeEntries } from './purge-entries.ts';
+import { ReplayedKeys } from './replayed-keys.ts';
 import { requireMachines, wasRemoved } from './require-machine.ts';
 import type { SupervisedMachine } from './supervised-machine.ts';
 import { VersionStage, VersionStages } from './version-stages.ts';
@@ -137,6 +138,7 @@ export class ClusterMachine
   /** The active defined machines. */
   inForce: readonly SupervisedMachine[] = [];
   readonly #clock: Clock;
+  readonly replayed: ReplayedKeys;
   readonly #keys: KeysPart;
   readonly #quota: MachineQuota;
   readonly #shared: DefinedPartDeps;
@@ -153,6 +155,7 @@ export class ClusterMachine
     const { clock = systemClock, parts: others = [] } = options;
     this.#clock = clock;
     this.#keys = new KeysPart(keys);
+    this.replayed = new ReplayedKeys(keys);
     this.purges = new PurgeEntries(keys);
     this.#parts = [this.#keys];
     this.#quota = new MachineQuota(options.gauge ?? processGauge(undefined), clock);
@@ -240,6 +243,7 @@ export class ClusterMachine
   }
 
   apply(command: ClusterCommand, context: ApplyContext): unknown {
+    this.replayed.before(context.index);
     this.wallOffsetMs = (context.wallMs ?? context.timeMs) - context.timeMs;
     if (command?.type === 'machine') {
       const part = this.#partOf(command);
@@ -300,6 +304,7 @@ export class ClusterMachine
   }
 
   tick(context: ApplyContext): Eventually<void> {
+    this.replayed.before(context.index);
     return andThen(
       inOrder(this.#parts, (part) => part.tick(context)),
       () => undefined,
@@ -530,6 +535,7 @@ export class ClusterMachine
     meta: SnapshotMeta,
     isIncremental: boolean,
   ): Promise<void> {
+    this.replayed.before(meta.index);
     this.stages.clear();
     this.changes.reportAll();
     await readSnapshot(this.#progressing(all), {
