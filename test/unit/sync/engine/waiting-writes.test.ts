@@ -348,3 +348,22 @@ test('a transaction still waits if only one of its namespaces is granted again',
   await grant(ALL);
   expect([getAll(hub, ...names), laptop.status().state]).toEqual([[1, 1], 'current']);
 });
+
+test('a transaction waits whole if a namespace with held keys loses its grant too', async () => {
+  const { grant, hub, laptop, narrowAfter, pass } = await openLaptop();
+  const content = Buffer.from('1');
+  const write = (key, namespaces) =>
+    proposeWrites(laptop.proposer, {
+      writes: namespaces.map((namespace) => ({ namespace, key, content })),
+    });
+  await narrowAfter(() => write('held', ALL), []);
+  laptop.engine.pause();
+  await write('pair', ['drafts', 'notes']);
+  await grant(['drafts']);
+  laptop.engine.resume();
+  await pass();
+  const pairAtHub = () => ['drafts', 'notes'].map((each) => hub.get('pair', each));
+  expect(pairAtHub()).toEqual([undefined, undefined]);
+  await grant(ALL);
+  expect([pairAtHub(), laptop.status().state]).toEqual([[1, 1], 'current']);
+});
