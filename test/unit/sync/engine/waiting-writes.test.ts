@@ -356,6 +356,7 @@ test('a transaction waits whole if a namespace with held keys loses its grant to
     proposeWrites(laptop.proposer, {
       writes: namespaces.map((namespace) => ({ namespace, key, content })),
     });
+  // With held keys in every writable namespace, the hub's cursor names none.
   await narrowAfter(() => write('held', ALL), []);
   laptop.engine.pause();
   await write('pair', ['drafts', 'notes']);
