@@ -1,11 +1,12 @@
 // A device of three members. Its followers contact the hub only while a caller waits there.
 import { expect, onTestFinished, test } from 'vitest';
+import { metadataWrite } from '../../../../src/sync/common/metadata-keys.ts';
 import { openHub } from '../../../support/sync/open-hub.ts';
 import { SiteCluster } from '../../../support/sync/site-cluster.ts';
 
 /** A follower has met the hub before the write `sent`, which has arrived since. */
 async function openDevice() {
-  const { hub, pass, world } = await openHub();
+  const { hub, pass, start, world } = await openHub();
   const till = await world.value(SiteCluster.open(world, 'till'));
   onTestFinished(() => world.value(till.close()));
   await pass();
@@ -17,15 +18,28 @@ async function openDevice() {
     world.value(till.engines.get(follower).waitFor('hub', {}, { timeoutMs: 5000 }));
   await write('first');
   await wait();
+  const image = await hub.image();
   await write('sent');
   await pass();
-  async function narrow() {
-    await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['other'] }] });
+  async function restoreAsReadOnly() {
+    await world.value(hub.engine.close());
+    const restored = await start(image);
+    const { engine } = restored;
+    const writes = [metadataWrite('restored', { cause: 'hub' })];
+    await restored.proposer.propose({ type: 'write', writes });
+    await pass(5000);
+    await engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['shop'] }] });
+    await world.value(engine.confirmRestore());
+    await pass(140_000);
+  }
+  async function narrow(namespace = 'other') {
+    await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: [namespace] }] });
+    world.lines.heal();
     till.engines.get(leader).resume();
-    await pass(30_000);
+    await pass(140_000);
   }
   const unsent = () => till.engines.get(follower).peers()[0].unsent;
-  return { follower, leader, narrow, pass, till, unsent, wait, world, write };
+  return { follower, leader, narrow, pass, restoreAsReadOnly, till, unsent, wait, world, write };
 }
 
 test('a follower knows what the hub has confirmed before a grant was withdrawn', async () => {
@@ -50,4 +64,33 @@ test('a follower counts the write that the withdrawn grant has left behind', asy
   await narrow();
   await expect(wait()).rejects.toMatchObject({ code: 'ERR_TIMEOUT' });
   expect(unsent()).toBe(1);
+});
+
+test('a follower learns of a write whose acknowledgement was lost', async () => {
+  const { narrow, pass, unsent, wait, world, write } = await openDevice();
+  world.lines.onResponse = () => {
+    throw new Error('lost');
+  };
+  await write('unacknowledged');
+  await pass();
+  await narrow('shop');
+  await wait();
+  expect(unsent()).toBe(0);
+});
+
+test('a follower that closes does not store its old knowledge', async () => {
+  const { follower, leader, narrow, pass, till, world } = await openDevice();
+  await narrow('shop');
+  await world.value(till.engines.get(follower).close());
+  await pass();
+  const third = till.ids.find((id) => id !== leader && id !== follower);
+  expect(till.engines.get(third).peers()[0].unsent).toBe(0);
+});
+
+test('a new leader knows what a restored hub has lost in a read-only namespace', async () => {
+  const { follower, leader, pass, restoreAsReadOnly, till, unsent, world } = await openDevice();
+  await restoreAsReadOnly();
+  await world.value(till.node(leader).transferLeadership(follower));
+  await pass(70_000);
+  expect([till.leader, unsent()]).toEqual([follower, 1]);
 });
