@@ -18,6 +18,7 @@ async function openDevice() {
     world.value(till.engines.get(follower).waitFor('hub', {}, { timeoutMs: 5000 }));
   await write('first');
   await wait();
+  await pass();
   const image = await hub.image();
   await write('sent');
   await pass();
@@ -87,10 +88,25 @@ test('a follower that closes does not store its old knowledge', async () => {
   expect(till.engines.get(third).peers()[0].unsent).toBe(0);
 });
 
-test('a new leader knows what a restored hub has lost in a read-only namespace', async () => {
-  const { follower, leader, pass, restoreAsReadOnly, till, unsent, world } = await openDevice();
+test('a follower that has seen a write arrive learns that a restored hub has lost it', async () => {
+  const { follower, restoreAsReadOnly, till, unsent, wait } = await openDevice();
+  await wait();
   await restoreAsReadOnly();
+  expect(till.engines.get(follower).peers()[0].state).toBe('syncing');
+  await expect(wait()).rejects.toMatchObject({ code: 'ERR_TIMEOUT' });
+  expect(unsent()).toBe(1);
+});
+
+test('a new leader that has not met the restored hub stores no old knowledge', async () => {
+  const { follower, leader, pass, restoreAsReadOnly, till, wait, world } = await openDevice();
+  await wait();
+  await restoreAsReadOnly();
+  world.lines.cut('hub');
   await world.value(till.node(leader).transferLeadership(follower));
-  await pass(70_000);
-  expect([till.leader, unsent()]).toEqual([follower, 1]);
+  await pass(10_000);
+  await world.value(till.engines.get(follower).close());
+  world.lines.heal();
+  const waiting = till.engines.get(leader).waitFor('hub', {}, { timeoutMs: 5000 });
+  await expect(world.value(waiting)).rejects.toMatchObject({ code: 'ERR_TIMEOUT' });
+  expect(till.engines.get(leader).peers()[0].unsent).toBe(1);
 });
