@@ -1,13 +1,21 @@
 // A process that has just started knows only an old revision. Its watches must neither replay the
 // history nor miss what is written while the process waits for a leader.
+import { join } from 'node:path';
 import { systemClock } from 'coxswain';
 import { compactHistory, KvClient } from 'coxswain/kv';
+import { recover } from 'coxswain/maintenance';
 import { expect, test } from 'vitest';
 import { ReplayedKeys } from '../../src/machines/hosting/core/replayed-keys.ts';
 import { OWN_TOKEN as token } from '../support/http/own-token.ts';
 import { listen, served, until } from '../support/http/served.ts';
 import { backedWorld } from '../support/open-cluster/backends.ts';
-import { allReady, listOf, open, tempFolder } from '../support/open-cluster/members.ts';
+import {
+  allReady,
+  freeAddress,
+  listOf,
+  open,
+  tempFolder,
+} from '../support/open-cluster/members.ts';
 
 const ALL = { prefix: '' };
 const nextKey = async (watch) => (await watch.next()).value.versions[0].key;
@@ -39,6 +47,30 @@ test.each([false, true])('a restarted member skips its log, shared: %s', async (
   await keys.set('new', true);
   expect(await nextKey(watch)).toBe('new');
 });
+
+test.each([false, true])(
+  'a watch works at the first starts after a restore, shared: %s',
+  async (shared) => {
+    const [data, file, address] = [
+      join(tempFolder(), 'new'),
+      join(tempFolder(), 'backup'),
+      await freeAddress(),
+    ];
+    const options = { members: `a=${address}`, shared };
+    const before = await open({ ...options, data: tempFolder() });
+    await before.keys('app').set('old', true);
+    await before.node.backup(file);
+    await before.close();
+    await recover(file, data, { cluster: 'green', id: 'a', address });
+    for (const key of ['first', 'second']) {
+      const cluster = await open({ ...options, data, name: 'green' });
+      const watch = cluster.keys('app').watch(ALL);
+      await cluster.keys('app').set(key, true);
+      expect(await nextKey(watch)).toBe(key);
+      await cluster.close();
+    }
+  },
+);
 
 test('a member that restarts before its peers skips the compacted history', async () => {
   const optionsOf = await listOf('abc');
