@@ -1,12 +1,14 @@
 // The deployment of the example, with proxies between its members, and with a list of findings.
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Worker } from 'node:worker_threads';
 import { LocalDeployment } from '../../../examples/25-deployment/local-deployment.ts';
 import { IDS, type Id } from '../../../examples/25-deployment/local-files.ts';
 import type { ClusterClient } from '../../../src/client/index.ts';
 import { createClient } from '../../../src/client/internal.ts';
-import { Network } from '../network.ts';
+import type { Cut, Routes } from './network-thread.ts';
 
 export class DeployedSite {
   readonly deployment: LocalDeployment;
@@ -15,15 +17,20 @@ export class DeployedSite {
   /** The one address. */
   readonly urls: readonly string[];
   readonly memberUrls: readonly string[];
-  readonly #network: Network;
+  readonly #network: Worker;
+  readonly #routes: Routes;
   readonly #startedMs = performance.now();
   #phase = 'the start';
 
   static async create(folder: string): Promise<DeployedSite> {
-    return new DeployedSite(await LocalDeployment.create(folder));
+    const deployment = await LocalDeployment.create(folder);
+    const script = new URL('network-thread.ts', import.meta.url);
+    const network = new Worker(script, { workerData: deployment.ports.raft });
+    const [routes] = await once(network, 'message');
+    return new DeployedSite(deployment, network, routes);
   }
 
-  private constructor(deployment: LocalDeployment) {
+  private constructor(deployment: LocalDeployment, network: Worker, routes: Routes) {
     this.deployment = deployment;
     const token = randomBytes(24).toString('hex');
     this.credentials = { ca: deployment.read('ca.pem'), token };
@@ -34,7 +41,8 @@ export class DeployedSite {
     }
     this.urls = [deployment.urlOf('nginx')];
     this.memberUrls = IDS.map((id) => deployment.urlOf(id));
-    this.#network = new Network(IDS, (id) => deployment.ports.raft[id as Id]);
+    this.#network = network;
+    this.#routes = routes;
     // On loopback, every client could reach the URLs that the members name, and would avoid nginx.
     for (const id of IDS) this.#edit(`${id}.sh`, (text) => text.replace(/.*HTTP_URLS.*/, ''));
     const log = "log_format route '$msec $uri $status $request_time $upstream_addr';";
@@ -44,24 +52,18 @@ export class DeployedSite {
   }
 
   async start(id: Id): Promise<void> {
-    const routes = Object.entries(await this.#network.open(id)).map(([to, proxy]) => [
-      this.deployment.ports.raft[to as Id],
-      Number(proxy.split(':')[1]),
-    ]);
     await this.deployment.start(id, {
       COXSWAIN_SITE: 'centre',
       COXSWAIN_DEVICES: 'true',
       NODE_OPTIONS: `--import=${new URL('reroute.js', import.meta.url)}`,
-      ROUTES: JSON.stringify(Object.fromEntries(routes)),
+      ROUTES: JSON.stringify(this.#routes[id]),
     });
   }
 
   /** Clients and nginx still reach the member. */
-  cut(id: Id, isCut: boolean): void {
-    for (const other of IDS) {
-      this.#network.trouble(id, other, { isCut });
-      this.#network.trouble(other, id, { isCut });
-    }
+  async cut(id: Id, isCut: boolean): Promise<void> {
+    this.#network.postMessage({ id, isCut } satisfies Cut);
+    await once(this.#network, 'message');
   }
 
   /** Adds an admin's token to the files of these members, and to `new.token`. */
@@ -104,7 +106,7 @@ export class DeployedSite {
 
   async close(): Promise<void> {
     await this.deployment.close();
-    this.#network.close();
+    await this.#network.terminate();
   }
 
   get #time(): string {

@@ -29,10 +29,10 @@ const freeze: Loss = async ({ deployment }, id) => {
 };
 
 const cut: Loss = async (site, id) => {
-  site.cut(id, true);
+  await site.cut(id, true);
   return async () => {
     equal((await site.statusOf(id)).leader, undefined, `${id} was not cut off`);
-    site.cut(id, false);
+    await site.cut(id, false);
   };
 };
 

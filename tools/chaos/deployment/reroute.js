@@ -1,5 +1,5 @@
 // Is loaded into `coxswain serve`, and sends its connections to other members through the proxies
-// of network.ts. ROUTES maps the port of each other member to the port of a proxy.
+// of network-thread.ts. ROUTES maps the port of each other member to the port of a proxy.
 import { Socket } from 'node:net';
 
 const routes = JSON.parse(process.env.ROUTES);
