@@ -277,9 +277,12 @@ describe('the judge of the ledger and of restores', () => {
     changed('state', 'b', () => ({ ledger: { ...LEDGER, payments: PAYMENTS.map(change) } }));
   const early = { count: 1, balances: [-5, 5], payments: PAYMENTS.slice(0, 1) };
 
-  it.each([{ until: 51 }, { untilMs: 140 }])('accepts a sound restore to %j', (point) => {
-    expect(findingsOf(restored({ point }))).toEqual([]);
-  });
+  it.each([{ until: 51 }, { until: 50, lastEvent: 6 }, { untilMs: 140 }])(
+    'accepts a sound restore to %j',
+    (point) => {
+      expect(findingsOf(restored({ point }))).toEqual([]);
+    },
+  );
 
   it.each([
     ['lone was applied, although its command throws', called('lone', { throws: true })],
@@ -294,7 +297,10 @@ describe('the judge of the ledger and of restores', () => {
     ['a: the payments up to 3 differ from the history', read({ payments: early.payments })],
     ['a: a read lacks the watched payment 3', read(early)],
     ['b ends with another ledger', changed('state', 'b', () => ({ ledger: early }))],
-    ['r: the restore ends at event 6, and not at 5', restored({ point: { until: 50 } })],
+    [
+      'r: the restore ends at event 6, and not at 5',
+      restored({ point: { until: 50, lastEvent: 5 } }),
+    ],
     [
       'r: the restore lacks first, but has a later call',
       restored({ point: { until: 51 }, ledger: early }),

@@ -37,7 +37,7 @@ export interface MachineEvent {
   /** The call that has caused it, or has set its timer or sent its message. */
   readonly id: string;
   readonly timeMs: number;
-  /** The index of its log entry. */
+  /** Its `context.index`: at least the index of its log entry, which several steps can share. */
   readonly index: number;
   /** For `set-timer`. */
   readonly delayMs?: number;
@@ -66,10 +66,12 @@ export interface Statement {
   readonly payments: readonly Payment[];
 }
 
-/** One field is set: when the restored backup began, or the target of a point-in-time restore. */
+/** When the restored backup began, or the target of a point-in-time restore. */
 export interface RestorePoint {
   readonly backupMs?: number;
   readonly until?: number;
+  /** The number of the last event that the archive has in an entry before `until`. */
+  readonly lastEvent?: number;
   readonly untilMs?: number;
 }
 

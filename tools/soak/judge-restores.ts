@@ -25,9 +25,11 @@ function* judgeRestore(history: History, restored: LineOf<'restored'>): Generato
   if (!isDeepStrictEqual(own, original.slice(-own.length))) {
     yield `the restored machine is not that of event ${number}`;
   }
-  const { backupMs, until, untilMs } = point;
+  const { backupMs, lastEvent = 0, until, untilMs } = point;
   if (until !== undefined) {
-    const last = history.events.findLast(({ index, kind }) => kind !== 'fire' && index < until);
+    const last = history.events.findLast(
+      (event) => event.kind !== 'fire' && (event.index < until || event.number <= lastEvent),
+    );
     const wanted = last?.number ?? 0;
     if (number !== wanted) yield `the restore ends at event ${number}, and not at ${wanted}`;
   }

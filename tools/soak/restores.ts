@@ -4,13 +4,15 @@ import { linkSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { findAddresses } from '../../bench/processes/addresses.ts';
 import { parseBackupName } from '../../src/backups/index.ts';
-import { previewRestore, recover } from '../../src/maintenance/index.ts';
+import { machineHistory, previewRestore, recover } from '../../src/maintenance/index.ts';
 import type { Random } from '../../src/testkit/index.ts';
 import { BACKUPS, type Deployment } from './deployment.ts';
 import type { RestorePoint } from './journal.ts';
 
 /** The archive reaches back for a minute. A target this old is often within the last fault. */
 const OLDEST_TARGET_MS = 15_000;
+/** The entry of the newest event is among this many before the target. */
+const NEAR_ENTRIES = 100;
 /** These errors end when every member has written its next file. */
 const NOT_YET_ARCHIVED: readonly unknown[] = ['ERR_INVALID_OPTION', 'ERR_COMPACTED'];
 
@@ -47,7 +49,16 @@ export async function restorePoint(deployment: Deployment, by: 'index' | 'time',
       if (NOT_YET_ARCHIVED.includes(error.code)) throw error;
     });
   });
-  await restore(deployment, copy, target);
+  const { until } = target;
+  const point = until === undefined ? target : { until, lastEvent: await lastEventIn(copy, until) };
+  await restore(deployment, copy, point);
+}
+
+/** Only the log tells which steps share an entry, and so are restored together. */
+async function lastEventIn(archive: string, until: number): Promise<number> {
+  const range = { machine: 'recorder', path: 'count', from: until - NEAR_ENTRIES, until };
+  const records = await Array.fromAsync(machineHistory(archive, range));
+  return Number(records.findLast(({ index }) => index < until)?.changes[0]?.value ?? 0);
 }
 
 /** The members go on removing old files. This throws if one of them is removed meanwhile. */
