@@ -3,7 +3,8 @@
 import { memberCluster, workerCluster } from './assemble.ts';
 import { BackedCluster } from './backed-cluster.ts';
 import type { Cluster } from './cluster.ts';
-import { openMember } from './member/open-member.ts';
+import { MemberBackend } from './member/member-backend.ts';
+import { systemHost } from './member/system-host.ts';
 import { checkClusterOptions, checkWorkerOptions } from './options/check-options.ts';
 import type { ClusterOptions, OwnMachines } from './options/options.ts';
 import { SharedBackend } from './shared-directory/shared-backend.ts';
@@ -12,8 +13,7 @@ import { WorkerBackend } from './worker/worker-backend.ts';
 /**
  * Opens this process's member of a cluster. It resolves when the data directory and the ports are
  * open, and waits for no leader: writes and `/ready` do that. The members found, join and repair
- * their cluster by themselves, from the list in `members`. Only a restored member that is still
- * alone waits, for up to 10 s, until it has completed the restore.
+ * their cluster by themselves, from the list in `members`.
  *
  * With `shared`, several processes may open the data directory, and one of them runs the member.
  * With `urls` it opens a worker instead, which is not a member. A worker waits up to a second for
@@ -44,5 +44,5 @@ export async function openCluster<M extends OwnMachines = Record<never, never>>(
     const shared = await SharedBackend.open(settings);
     return new BackedCluster<M>(shared, settings, shared, shared.handWritten);
   }
-  return memberCluster(await openMember(settings), settings);
+  return memberCluster(await MemberBackend.open(settings, systemHost(settings)), settings);
 }

@@ -4,18 +4,12 @@ import { join } from 'node:path';
 import { systemClock } from 'coxswain';
 import { compactHistory, KvClient } from 'coxswain/kv';
 import { recover } from 'coxswain/maintenance';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { ReplayedKeys } from '../../src/machines/hosting/core/replayed-keys.ts';
 import { OWN_TOKEN as token } from '../support/http/own-token.ts';
 import { listen, served, until } from '../support/http/served.ts';
 import { backedWorld } from '../support/open-cluster/backends.ts';
-import {
-  allReady,
-  freeAddress,
-  listOf,
-  open,
-  tempFolder,
-} from '../support/open-cluster/members.ts';
+import { allReady, listOf, open, tempFolder } from '../support/open-cluster/members.ts';
 
 const ALL = { prefix: '' };
 const nextKey = async (watch) => (await watch.next()).value.versions[0].key;
@@ -48,29 +42,41 @@ test.each([false, true])('a restarted member skips its log, shared: %s', async (
   expect(await nextKey(watch)).toBe('new');
 });
 
-test.each([false, true])(
-  'a watch works at the first starts after a restore, shared: %s',
-  async (shared) => {
-    const [data, file, address] = [
-      join(tempFolder(), 'new'),
-      join(tempFolder(), 'backup'),
-      await freeAddress(),
-    ];
-    const options = { members: `a=${address}`, shared };
-    const before = await open({ ...options, data: tempFolder() });
+describe.each([false, true])('after a restore, shared: %s', (shared) => {
+  /** The member `a` has a restored directory with the key `old`, and `b` has an empty one. */
+  async function restored() {
+    const listed = await listOf('ab');
+    const optionsOf = (id) => ({ ...listed(id), name: 'green', shared });
+    const { data, members } = optionsOf('a');
+    const file = join(tempFolder(), 'backup');
+    const before = await open({ data: tempFolder() });
     await before.keys('app').set('old', true);
     await before.node.backup(file);
     await before.close();
-    await recover(file, data, { cluster: 'green', id: 'a', address });
+    await recover(file, data, { cluster: 'green', id: 'a', address: members[0].address });
+    return optionsOf;
+  }
+
+  test('watches work at the first start, and at the second', async () => {
+    const optionsOf = await restored();
     for (const key of ['first', 'second']) {
-      const cluster = await open({ ...options, data, name: 'green' });
-      const watch = cluster.keys('app').watch(ALL);
-      await cluster.keys('app').set(key, true);
-      expect(await nextKey(watch)).toBe(key);
+      const cluster = await open(optionsOf('a'));
+      const keys = cluster.keys('app');
+      const [watch, whole] = [keys.watch(ALL), keys.watch({ key }, { sendInitialEvents: true })];
+      await whole.next();
+      await keys.set(key, true);
+      expect([await nextKey(watch), await nextKey(whole)]).toEqual([key, key]);
       await cluster.close();
     }
-  },
-);
+  });
+
+  test('a member that joins reports the first write of the new cluster', async () => {
+    const optionsOf = await restored();
+    const key = nextKey((await open(optionsOf('b'))).keys('app').watch(ALL));
+    await (await open(optionsOf('a'))).keys('app').set('new', true);
+    expect(await key).toBe('new');
+  });
+});
 
 test('a member that restarts before its peers skips the compacted history', async () => {
   const optionsOf = await listOf('abc');

@@ -3,9 +3,9 @@ import type { CoxswainError } from '../../errors.ts';
 import { backgroundClock, pause, systemClock, untilClosing } from '../../host/index.ts';
 import type { ApiHandler } from '../../http/index.ts';
 import { retryDelayMs } from '../../lib/retry-delay.ts';
-import type { MemberBackend } from '../member/member-backend.ts';
-import { openMember } from '../member/open-member.ts';
+import { MemberBackend } from '../member/member-backend.ts';
 import { takenPort } from '../member/ports.ts';
+import { systemHost } from '../member/system-host.ts';
 import type { ClusterSettings } from '../options/settings.ts';
 import type { OptionPrints } from './option-prints.ts';
 import { HEARTBEAT_MS, type HolderPhase, type Holding } from './process-state.ts';
@@ -89,7 +89,7 @@ export class HeldMember {
     const { settings } = this.#parts;
     for (let failures = 1; !signal.aborted; failures++) {
       try {
-        return await openMember(settings);
+        return await MemberBackend.open(settings, systemHost(settings));
       } catch (error) {
         if (!isInUse(error as CoxswainError) || failures === PORT_ATTEMPTS) throw error;
       }

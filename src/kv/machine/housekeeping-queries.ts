@@ -1,6 +1,7 @@
 // Answers the queries with which operators list namespaces, and plan deletions and rollbacks, and
 // the query for the start of watches. Each does a bounded amount of work, however many keys exist.
 
+import { CLUSTER_NAMESPACE, LINEAGE_KEY } from '../../lib/cluster-namespace.ts';
 import type { Mutable } from '../../lib/short-lived.ts';
 import { siteNameOf } from '../../versions/index.ts';
 import type { HousekeepingQuery } from '../commands/check-query.ts';
@@ -47,16 +48,19 @@ export function answerHousekeeping(state: KvState, query: HousekeepingQuery): Kv
 }
 
 /** A write from another site has that site's time, which does not say when it has arrived here. */
-function findEarlierWrite({ log, settings }: KvState, ms: number): Pick<KvAnswer, 'revisionThen'> {
+function findEarlierWrite(state: KvState, ms: number): Pick<KvAnswer, 'revisionThen'> {
+  const { histories, log, settings } = state;
+  // A restore precedes everything that its cluster serves, whatever the clocks say.
+  const restored = histories.get(`${CLUSTER_NAMESPACE}/${LINEAGE_KEY}`)?.revision ?? 0;
   // Any earlier write will do, so the steps grow.
-  for (let at = log.last; at > log.floor; at -= 1 + ((log.last - at) >>> 10)) {
+  for (let at = log.last; at > Math.max(log.floor, restored); at -= 1 + ((log.last - at) >>> 10)) {
     const row = log.rowAt(at);
     if (row.createdAt >= ms || row.dot !== at) continue;
     if (siteNameOf(row.version().stamp.dot.site) === siteNameOf(settings.site)) {
       return { revisionThen: log.endOf(at) };
     }
   }
-  return {};
+  return restored === 0 ? {} : { revisionThen: restored };
 }
 
 function listNamespaces(
