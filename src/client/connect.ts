@@ -117,6 +117,7 @@ export function createClient(
   readonly feed: Pick<PollingFeed, 'beginClosing' | 'birth'>;
   readonly maxRequestBytes: number | undefined;
   readonly sites: SiteNames | undefined;
+  readonly hasSeenLeader: boolean;
   ready(options: WaitOptions): Promise<void>;
   greetEach(options: WaitOptions): Promise<boolean>;
   scanChannel(): ScanChannel;
@@ -170,6 +171,10 @@ class HttpClusterClient<C, R, Q, A> implements ClusterClient<C, R, Q, A>, Watcha
 
   get maxRequestBytes(): number | undefined {
     return this.#link.maxRequestBytes;
+  }
+
+  get hasSeenLeader(): boolean {
+    return this.#link.hasSeenLeader;
   }
 
   get sites(): SiteNames | undefined {

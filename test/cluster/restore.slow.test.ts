@@ -53,6 +53,23 @@ async function centre() {
   return world;
 }
 
+test('a worker that opened in an outage does not watch past a restore in silence', async () => {
+  const world = await centre();
+  const file = await world.backup();
+  const { member } = world;
+  world.member = undefined;
+  const keys = (await world.worker()).keys('shop');
+  world.member = member;
+  await keys.set('lost', true);
+  await world.stop();
+  const next = keys
+    .watch({ prefix: '' })
+    .next()
+    .catch(({ code }) => code);
+  await (await world.restore(file, 'green')).keys('shop').set('new', true);
+  expect(await next).toBe('ERR_COMPACTED');
+});
+
 test('a restored cluster gives out no revision twice, and keeps the histories', async () => {
   const world = await centre();
   const keys = () => world.member.keys('shop');

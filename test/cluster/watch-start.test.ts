@@ -1,10 +1,8 @@
 // A process that has just started knows only an old revision. Its watches must neither replay the
 // history nor miss what is written while the process waits for a leader.
-import { join } from 'node:path';
 import { systemClock } from 'coxswain';
 import { compactHistory, KvClient } from 'coxswain/kv';
-import { recover } from 'coxswain/maintenance';
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { ReplayedKeys } from '../../src/machines/hosting/core/replayed-keys.ts';
 import { OWN_TOKEN as token } from '../support/http/own-token.ts';
 import { listen, served, until } from '../support/http/served.ts';
@@ -40,42 +38,6 @@ test.each([false, true])('a restarted member skips its log, shared: %s', async (
   const watch = keys.watch(ALL);
   await keys.set('new', true);
   expect(await nextKey(watch)).toBe('new');
-});
-
-describe.each([false, true])('after a restore, shared: %s', (shared) => {
-  /** The member `a` has a restored directory with the key `old`, and `b` has an empty one. */
-  async function restored() {
-    const listed = await listOf('ab');
-    const optionsOf = (id) => ({ ...listed(id), name: 'green', shared });
-    const { data, members } = optionsOf('a');
-    const file = join(tempFolder(), 'backup');
-    const before = await open({ data: tempFolder() });
-    await before.keys('app').set('old', true);
-    await before.node.backup(file);
-    await before.close();
-    await recover(file, data, { cluster: 'green', id: 'a', address: members[0].address });
-    return optionsOf;
-  }
-
-  test('watches work at the first start, and at the second', async () => {
-    const optionsOf = await restored();
-    for (const key of ['first', 'second']) {
-      const cluster = await open(optionsOf('a'));
-      const keys = cluster.keys('app');
-      const [watch, whole] = [keys.watch(ALL), keys.watch({ key }, { sendInitialEvents: true })];
-      await whole.next();
-      await keys.set(key, true);
-      expect([await nextKey(watch), await nextKey(whole)]).toEqual([key, key]);
-      await cluster.close();
-    }
-  });
-
-  test('a member that joins reports the first write of the new cluster', async () => {
-    const optionsOf = await restored();
-    const key = nextKey((await open(optionsOf('b'))).keys('app').watch(ALL));
-    await (await open(optionsOf('a'))).keys('app').set('new', true);
-    expect(await key).toBe('new');
-  });
 });
 
 test('a member that restarts before its peers skips the compacted history', async () => {

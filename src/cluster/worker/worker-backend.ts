@@ -31,7 +31,6 @@ export class WorkerBackend implements Backend {
   /** A worker has nothing that could stop it. */
   readonly fault: Promise<Error> = new Promise(() => undefined);
   readonly endpoints: Endpoints;
-  isCaughtUp = false;
   readonly #client: ReturnType<typeof createClient>;
   /** From the options. A member of 0.8.0 does not name its site. */
   readonly #given: SiteNames;
@@ -86,9 +85,12 @@ export class WorkerBackend implements Backend {
     });
     // The first answer brings the revision at which watches begin. Calls report their own errors.
     this.#greeting = this.#client.greetEach({ timeoutMs: GREETING_MS }).then((isAnswered) => {
-      this.isCaughtUp = isAnswered;
       if (!isAnswered) this.#client.ready({ timeoutMs: 10_000 }).catch(() => undefined);
     });
+  }
+
+  get isCaughtUp(): boolean {
+    return this.#client.hasSeenLeader;
   }
 
   get knowsSite(): boolean {
