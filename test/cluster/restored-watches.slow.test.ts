@@ -15,7 +15,7 @@ describe.each([false, true])('after a restore, shared: %s', (shared) => {
     const optionsOf = (id) => ({ ...listed(id), name: 'green', shared });
     const { data, members } = optionsOf('a');
     const file = join(tempFolder(), 'backup');
-    const before = await open({ data: tempFolder() });
+    const before = await open((await listOf('a'))('a'));
     await before.keys('app').set('old', true);
     await before.node.backup(file);
     await before.close();

@@ -7,7 +7,7 @@ import { ReplayedKeys } from '../../src/machines/hosting/core/replayed-keys.ts';
 import { OWN_TOKEN as token } from '../support/http/own-token.ts';
 import { listen, served, until } from '../support/http/served.ts';
 import { backedWorld } from '../support/open-cluster/backends.ts';
-import { allReady, listOf, open, tempFolder } from '../support/open-cluster/members.ts';
+import { allReady, listOf, open } from '../support/open-cluster/members.ts';
 
 const ALL = { prefix: '' };
 const nextKey = async (watch) => (await watch.next()).value.versions[0].key;
@@ -30,7 +30,7 @@ async function lagging(aheadMs = 0) {
 }
 
 test.each([false, true])('a restarted member skips its log, shared: %s', async (shared) => {
-  const options = { data: tempFolder(), shared };
+  const options = { ...(await listOf('a'))('a'), shared };
   const before = await open(options);
   await before.keys('app').set('old', true);
   await before.close();
