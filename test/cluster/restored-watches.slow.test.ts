@@ -47,7 +47,8 @@ describe.each([false, true])('after a restore, shared: %s', (shared) => {
     const optionsOf = await restored();
     const [a, b] = [await open(optionsOf('a')), await open(optionsOf('b'))];
     await until(() => expect(a.node.status().voters).toEqual(['a', 'b']));
-    await a.node.removeMember('a');
+    // It is refused until the last change is committed.
+    await until(() => a.node.removeMember('a'));
     await Promise.all([a.close(), b.close()]);
     const keys = (await open(optionsOf('a'))).keys('app');
     await until(async () => {
