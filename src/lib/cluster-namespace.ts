@@ -2,5 +2,5 @@
 
 export const CLUSTER_NAMESPACE = '.cluster';
 
-/** A restored cluster writes this key after it has skipped its lost revisions, and before it serves. */
+/** A restored cluster writes this key after skipping its lost revisions, and before it serves. */
 export const LINEAGE_KEY = 'lineage';
