@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { until } from '../23-websocket-cluster/processes.ts';
 import { Site } from './site.ts';
 
@@ -14,6 +15,10 @@ async function agree(event: string, buyers: string): Promise<void> {
   for (const site of [eu, us]) {
     await until(`tea has ${buyers}`, async () => (await site.ask('buyers', 'tea')) === buyers);
   }
+  // Each site merges by itself, and its merge may still be on the way to the other site.
+  await until('both sites have the same version', async () => {
+    return isDeepStrictEqual(await eu.ask('stamp', 'tea'), await us.ask('stamp', 'tea'));
+  });
   console.log(`${event}: both sites have the buyers ${buyers}`);
 }
 

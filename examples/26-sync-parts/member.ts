@@ -14,11 +14,13 @@ const actions = {
     const { result: receipt } = await cluster.machines.receipts.propose('next');
     const before = await versions.getCurrent(item);
     const buyers = [...(before?.content ?? []), buyer];
+    // A write in between, also one from the other site, makes this reject with ERR_CONDITION.
     const ifRevision = before?.revision ?? 0;
     const { version } = await versions.createVersion(item, buyers, { ifRevision });
     return { receipt, version };
   },
   buyers: async (item: string) => (await versions.getCurrent(item))?.content?.join(', '),
+  stamp: async (item: string) => (await versions.getCurrent(item))?.stamp,
   undo: (item: string, version: number) => versions.rollbackVersion(item, version),
   remove: (item: string) => versions.deleteCurrent(item),
   async openConflicts() {
