@@ -11,8 +11,8 @@ const usage = `npm run tool -- search
 await runCommand(usage, () => {
   parseArgs({ options: {} });
   const commands = [
-    `npx vitest run --project=long --project=random --shard=${process.env['SHARD'] || '1/1'}`,
     'npm run sim -- --nightly',
+    `npx vitest run --project=long --project=random --shard=${process.env['SHARD'] || '1/1'}`,
     `npm run tool -- mutants --rotate ${4 * slowdown()} --budget ${240 * slowdown()}`,
   ];
   const jobs = commands.map((command) => {
