@@ -96,6 +96,39 @@ test.each([
   expect(await sites.guesses()).toEqual([]);
 });
 
+/** All sites have written equal objects. The write of us reaches ap before and after that of eu. */
+async function repeatWrite(isLeased: boolean) {
+  const sites = await MergingSites.open({ eu: {}, us: {}, ap: {} });
+  const keys = sites.at.eu.keys();
+  const lease = await keys.grant(60_000);
+  await keys.set('k', { f: 1, g: 1 }, isLeased ? { lease } : {});
+  await sites.world.clock.advance(1);
+  await sites.set('us', { f: 1, g: 1 });
+  await sites.set('ap', { f: 1 });
+  await sites.set('ap', { f: 1, g: 1 });
+  await sites.send('us', 'ap');
+  await sites.send('eu', 'us');
+  await sites.send('us', 'ap');
+  return { sites, revoke: () => keys.revoke(lease) };
+}
+
+test('a field stays removed after a merged write has arrived again', async () => {
+  const { sites } = await repeatWrite(false);
+  await sites.change('ap', { g: undefined });
+  await sites.change('eu', { h: 1 });
+  await sites.send('eu', 'ap');
+  expect(await sites.settled()).toEqual({ f: 1, h: 1 });
+  expect(await sites.guesses()).toEqual([]);
+});
+
+test('a merged write that arrives again tells of the leased write that it has beaten', async () => {
+  const { sites, revoke } = await repeatWrite(true);
+  await revoke();
+  await sites.send('eu', 'ap');
+  await sites.send('ap', 'eu');
+  expect(await sites.settled()).toEqual({ f: 1, g: 1 });
+});
+
 test('the later of two equal first versions keeps its lease and its labels', async () => {
   const sites = await MergingSites.open({ eu: {}, us: {} });
   await sites.set('us', { a: 0 });
