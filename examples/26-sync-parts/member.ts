@@ -14,7 +14,7 @@ const actions = {
     const { result: receipt } = await cluster.machines.receipts.propose('next');
     const before = await versions.getCurrent(item);
     const buyers = [...(before?.content ?? []), buyer];
-    // A write in between, also one from the other site, makes this reject with ERR_CONDITION.
+    // The write rejects with ERR_CONDITION if a sale or a sync has changed the key since the read.
     const ifRevision = before?.revision ?? 0;
     const { version } = await versions.createVersion(item, buyers, { ifRevision });
     return { receipt, version };

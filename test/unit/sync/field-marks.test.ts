@@ -96,7 +96,7 @@ test.each([
   expect(await sites.guesses()).toEqual([]);
 });
 
-/** All sites have written equal objects. The write of us reaches ap before and after that of eu. */
+/** Three sites write equal objects. One write beats another, and is then sent a second time. */
 async function repeatWrite(isLeased: boolean) {
   const sites = await MergingSites.open({ eu: {}, us: {}, ap: {} });
   const keys = sites.at.eu.keys();
@@ -121,7 +121,7 @@ test('a field stays removed after a merged write has arrived again', async () =>
   expect(await sites.guesses()).toEqual([]);
 });
 
-test('a merged write that arrives again tells of the leased write that it has beaten', async () => {
+test('an object outlives the lease of a write that was beaten at another site', async () => {
   const { sites, revoke } = await repeatWrite(true);
   await revoke();
   await sites.send('eu', 'ap');
