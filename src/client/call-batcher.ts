@@ -137,7 +137,7 @@ export class CallBatcher {
     let fences = 0;
     for (let queue = this.#peek(); queue; queue = this.#peek()) {
       const call = queue.at(0) as RemoteCall;
-      if (call.attempts === 0 && this.#congestion.isTooLate(call, nowMs)) {
+      if (this.#isTooLate(call, nowMs)) {
         call.giveUp();
         continue;
       }
@@ -167,6 +167,12 @@ export class CallBatcher {
       batch.push(call);
     }
     return batch;
+  }
+
+  /** A repetition in the last moment could only turn a known outcome into an unknown one. */
+  #isTooLate(call: RemoteCall, nowMs: number): boolean {
+    if (call.attempts === 0) return this.#congestion.isTooLate(call, nowMs);
+    return call.dueMs - nowMs < MARGIN_MS;
   }
 
   #send(batch: readonly RemoteCall[]): void {
@@ -294,10 +300,7 @@ export class CallBatcher {
     return true;
   }
 
-  /** An attempt in the last moment could only turn a known outcome into an unknown one. */
   #repeat(call: RemoteCall): void {
-    const isLate = call.dueMs - this.#link.clock.now() < MARGIN_MS;
-    if (isLate) return call.giveUp();
     this.#repeats.push(call);
     this.#mustRewind = this.#openSession !== undefined;
   }

@@ -93,6 +93,8 @@ test('a refused command has an unknown outcome if one of its copies is lost', as
 
 test('a command is known not to be applied if all of its copies find no leader', async () => {
   const { client, clock } = await clientOf([], 'leaderless');
+  // With this jitter, the last pause ends too late for an answer before the deadline.
+  clock.random = () => 31 / 160;
   await expect(clock.run(client.propose({}))).rejects.toMatchObject({
     code: 'ERR_NO_LEADER',
     outcome: 'not-applied',
