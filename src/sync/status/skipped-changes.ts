@@ -5,7 +5,6 @@
 import { hasRunOut } from '../../kv/internal.ts';
 import { type Dot, type SiteLog, siteNameOf, type Version } from '../../versions/index.ts';
 import { ownVector, writesIn } from '../../versions/internal.ts';
-import { hasConflictAbout } from '../conflict-records/stored-conflict.ts';
 import { isAbsence, isWrittenHere } from '../protocol/index.ts';
 
 /** The part of a version that decides whether a peer lacks it. */
@@ -93,9 +92,9 @@ export class SkippedChanges {
     const { deleted, key, namespace, revision, settled } = version;
     if (!settled && !isWrittenHere(log, version)) return undefined;
     if (isAbsence(version)) return undefined;
-    // Both sites have deleted the key. A deletion that has beaten a value has a conflict record.
-    const wasDeleted = settled && deleted && log.latest(namespace, key, revision - 1)?.deleted;
-    if (wasDeleted && !hasConflictAbout(log, namespace, key)) return undefined;
+    // The peer's own deletion of the key confirms nothing, because a restore can undo it.
+    const earlier = settled && deleted ? log.latest(namespace, key, revision - 1) : undefined;
+    if (earlier?.deleted) return this.#ownWriteIn(earlier);
     // The end of a TTL or a lease counts only if the write that has ended is unconfirmed.
     const writes = hasRunOut(version)
       ? Object.fromEntries(version.parents.map((dot) => [dot.site, dot.revision]))

@@ -47,6 +47,22 @@ test("a device's key expires everywhere after its grant was narrowed", async () 
   }
 });
 
+test('an expiry does not count as unsent after a user of the hub has deleted the key', async () => {
+  const { hub, openTill, pass, world } = await openHub();
+  const till = await openTill();
+  await till.keys().set('session', 1, { ttlMs: 5000 });
+  await pass();
+  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
+  till.engine.pause();
+  await pass();
+  expireKeys(world, till);
+  await pass();
+  await hub.keys().delete('session');
+  till.engine.resume();
+  await pass();
+  expect(till.status()).toMatchObject({ state: 'current', unsent: 0 });
+});
+
 test.each([
   ['old', 'new'],
   [{ items: 1 }, { items: 2 }],

@@ -110,6 +110,25 @@ test('an unsent write stays, and the dropped copies delete nothing later', async
     expect(['junk', 'own'].map((key) => site.get(key, 'prices'))).toEqual(['again', 1]);
 });
 
+test('an unsent deletion counts although the hub has made and lost the same one', async () => {
+  const { connect, hub, pass, restore, till, world } = await openShop();
+  await hub.engine.devices.update('till', ALL);
+  await connect();
+  till.engine.pause();
+  await till.keys('prices').delete('coffee');
+  await hub.engine.devices.update('till', { grants: GRANTS });
+  await restore({
+    before: () => {
+      till.engine.resume();
+      return pass();
+    },
+  });
+  expect(till.status()).toMatchObject({ state: 'syncing', unsent: 1 });
+  await world.value(till.engine.discardUnsent('prices'));
+  await pass();
+  expect([pricesAt(till), till.status().state]).toEqual([BACKED_UP, 'current']);
+});
+
 test('a key that the device has once written follows the hub too', async () => {
   const { connect, hub, pass, restore, till } = await openShop();
   await hub.engine.devices.update('till', ALL);
