@@ -169,10 +169,10 @@ export class CallBatcher {
     return batch;
   }
 
-  /** A repetition in the last moment could only turn a known outcome into an unknown one. */
   #isTooLate(call: RemoteCall, nowMs: number): boolean {
     if (call.attempts === 0) return this.#congestion.isTooLate(call, nowMs);
-    return call.dueMs - nowMs < MARGIN_MS;
+    // The pause before a repetition may have used up the time.
+    return call.kind === COMMAND && isLastMoment(call, nowMs);
   }
 
   #send(batch: readonly RemoteCall[]): void {
@@ -301,6 +301,7 @@ export class CallBatcher {
   }
 
   #repeat(call: RemoteCall): void {
+    if (isLastMoment(call, this.#link.clock.now())) return call.giveUp();
     this.#repeats.push(call);
     this.#mustRewind = this.#openSession !== undefined;
   }
@@ -345,6 +346,11 @@ export class CallBatcher {
     this.#isOpening = false;
     this.#schedule();
   }
+}
+
+/** An attempt in the last moment could only turn a known outcome into an unknown one. */
+function isLastMoment({ dueMs }: RemoteCall, nowMs: number): boolean {
+  return dueMs - nowMs < MARGIN_MS;
 }
 
 /** A reply that cannot be decoded has the kind -1. */

@@ -101,6 +101,15 @@ test('a command is known not to be applied if all of its copies find no leader',
   });
 });
 
+test('a command without time for another attempt does not delay the next one', async () => {
+  const { client, clock, sent } = await clientOf([], 'leaderless');
+  clock.random = () => 0.99;
+  for (let count = 0; count < 8; count++) {
+    const { code } = await clock.run(client.propose({}, { timeoutMs: 60 })).catch((error) => error);
+    expect([code, sent.length]).toEqual(['ERR_NO_LEADER', count + 1]);
+  }
+});
+
 test('a slow cluster gets a tenth more requests, after the first thirty', async () => {
   const { client, clock, sent } = await clientOf([], 'slow');
   for (let count = 0; count < 200; count++) await clock.run(client.propose({}));
