@@ -3,6 +3,7 @@ import { PullStrategy, PushStrategy } from 'coxswain/sync';
 import { expect, test, vi } from 'vitest';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
 import { MessageCodec } from '../../../../src/sync/codec/message-codec.ts';
+import { metadataWrite } from '../../../../src/sync/common/metadata-keys.ts';
 import { GRANTS, NAMESPACES, openHub } from '../../../support/sync/open-hub.ts';
 import { HOLDS_EARLY_VERSIONS } from '../../../support/sync/sync-world.ts';
 
@@ -68,6 +69,22 @@ test('a write that is dated ahead stays held once its device is revoked', async 
     reason: 'stolen',
   });
   await add();
+});
+
+test('a restored hub applies no held write until it is resumed', async () => {
+  const { hub, openTill, pass, world } = await openHub(HOLDS_EARLY_VERSIONS);
+  const till = await openTill();
+  till.skewMs = hub.machine.settings.maxClockAheadMs + 10_000;
+  await till.keys().set('later', 1);
+  await pass();
+  const writes = [metadataWrite('restored', { cause: 'hub' })];
+  await hub.proposer.propose({ type: 'write', writes });
+  await pass(20_000);
+  expect([hub.get('later'), hub.engine.deadLetters.list().length]).toEqual([undefined, 1]);
+  till.engine.pause();
+  await world.value(hub.engine.confirmRestore());
+  await pass();
+  expect(hub.get('later')).toBe(1);
 });
 
 test('a held write stays on the device under a narrowed grant', async () => {
