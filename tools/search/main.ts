@@ -2,7 +2,7 @@
 // earlier part has failed.
 import { parseArgs } from 'node:util';
 import { runCommand, slowdown } from '../sim/command.ts';
-import { runInTurn, runProgram } from '../sim/run-in-turn.ts';
+import { type Job, runInTurn, runProgram } from '../sim/run-in-turn.ts';
 
 const usage = `npm run tool -- search
   SHARD=1/2    runs half of the test files
@@ -10,14 +10,20 @@ const usage = `npm run tool -- search
 
 await runCommand(usage, () => {
   parseArgs({ options: {} });
-  const commands = [
-    'npm run sim -- --nightly',
-    `npx vitest run --project=long --project=random --shard=${process.env['SHARD'] || '1/1'}`,
-    `npm run tool -- mutants --rotate ${4 * slowdown()} --budget ${240 * slowdown()}`,
+  // The simulators have a low priority, and use the CPU time that the other parts leave.
+  const simulators = jobOf('npm run sim -- --nightly');
+  const simulations = simulators.run();
+  const jobs = [
+    jobOf(`npm run tool -- mutants --rotate ${4 * slowdown()} --budget ${240 * slowdown()}`),
+    jobOf(
+      `npx vitest run --project=long --project=random --shard=${process.env['SHARD'] || '1/1'}`,
+    ),
+    { ...simulators, run: () => simulations },
   ];
-  const jobs = commands.map((command) => {
-    const [program = '', ...args] = command.split(' ');
-    return { command, run: () => runProgram(program, args) };
-  });
   return runInTurn(jobs, console.log);
 });
+
+function jobOf(command: string): Job {
+  const [program = '', ...args] = command.split(' ');
+  return { command, run: () => runProgram(program, args) };
+}

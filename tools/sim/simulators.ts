@@ -59,7 +59,7 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
   tables: {
     purpose: 'replication of random tables between real databases',
     smoke: 16,
-    nightly: [[200, '--budget', '32']],
+    nightly: [[200, '--budget', '64']],
     usesServers: true,
   },
 };
