@@ -14,10 +14,10 @@ await runCommand(usage, () => {
   const simulators = jobOf('npm run sim -- --nightly');
   const simulations = simulators.run();
   const jobs = [
-    jobOf(`npm run tool -- mutants --rotate ${4 * slowdown()} --budget ${240 * slowdown()}`),
     jobOf(
       `npx vitest run --project=long --project=random --shard=${process.env['SHARD'] || '1/1'}`,
     ),
+    jobOf(`npm run tool -- mutants --rotate ${4 * slowdown()} --budget ${240 * slowdown()}`),
     { ...simulators, run: () => simulations },
   ];
   return runInTurn(jobs, console.log);
