@@ -119,6 +119,32 @@ describe('a stalled leader transfers its leadership', () => {
     expect(leaders()).toHaveLength(1);
   });
 
+  test('not when its event loop was late during a burst of slow queries', async () => {
+    world = new World('abc');
+    const clock = new OwnClock(world.clock);
+    const stateMachine = new Recorder();
+    let queriesMs = 0;
+    clock.now = () => world.clock.now() + queriesMs;
+    stateMachine.query = () => {
+      queriesMs += 3;
+      return [];
+    };
+    const stalls: StallEvent[] = [];
+    const leader = await world.open('a', { clock, stateMachine, stall: { loopMs: 60 } });
+    leader.on('stall', (event) => void stalls.push(event));
+    for (const id of 'bc') await world.open(id);
+    await world.elect('a');
+    const { term } = leader.status();
+    clock.stall();
+    const reads = [1, 2, 3].map(() => leader.read(undefined, { consistency: 'local' }));
+    await world.clock.advance(70);
+    clock.goOn();
+    await world.value(Promise.all(reads));
+    await world.clock.advance(10);
+    expect(stalls[0]).toMatchObject({ what: 'loop' });
+    expect(leader.status()).toMatchObject({ role: 'leader', term });
+  });
+
   test('only if another member takes over, which a stalled one does not', async () => {
     const { gates, leader } = await startGated('abc', withStore);
     for (const gate of gates.values()) gate.shut();

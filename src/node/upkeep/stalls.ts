@@ -17,8 +17,8 @@
 // declines from half of its limit on.
 //
 // Overload is not a stall. The load would follow the leadership, and each election would add to it.
-// So a late turn is no reason to hand over while entries come faster than they can be applied. And
-// a write whose end the event loop is too late to see is not the fault of the disk.
+// So a late turn is no reason to hand over while entries or queries come faster than they can be
+// handled. And a write needs several turns to end, so a very late turn is not counted against it.
 //
 // A stall that goes on for seconds makes the member stuck. It still hears the leader and forwards
 // commands, but it applies nothing, so it would never learn that it has been granted a lock.
@@ -52,6 +52,8 @@ const names: Readonly<Record<StallEvent['what'], string>> = {
 
 /** How long a member counts as overloaded after the last sign of it. */
 const OVERLOAD_MS = 10_000;
+/** A turn is very late from this share of a limit on. Ordinary load causes shorter delays. */
+const LATE_SHARE = 1 / 20;
 
 /** A stall makes the member stuck after this time, or after `STUCK_LIMITS` of its limit. */
 export const STUCK_MS = 5000;
@@ -76,6 +78,8 @@ export class Stalls {
   readonly #watches: readonly StallWatch[];
   /** How late the latest turn came since the last check, at most. */
   #lateMs = 0;
+  /** When a query last had to wait for another turn. */
+  #readBacklogMs = Number.NEGATIVE_INFINITY;
   /** The core was told of a stall, and not of its end. */
   #isKnown = false;
   #wasStuck = false;
@@ -134,27 +138,33 @@ export class Stalls {
     this.#pushEvent();
   }
 
+  noteReadBacklog(): void {
+    this.#readBacklogMs = this.#parts.clock.now();
+  }
+
   /** The lateness is judged in `expire`: whatever has arrived meanwhile is handled first. */
   beginTurn(lateMs: number): void {
     this.#lateMs = Math.max(this.#lateMs, lateMs);
   }
 
   expire(nowMs: number): void {
+    const { applier, limits } = this.#parts;
     const forMs = this.#lateMs;
     this.#lateMs = 0;
-    const isOverloaded = nowMs - this.#parts.applier.slice.overrunMs < OVERLOAD_MS;
-    const isCalm = !this.#isKnown && nowMs < this.#nextMs && forMs < this.#parts.limits.loopMs;
-    if (isCalm && !isOverloaded) return;
+    for (const watch of this.#watches) {
+      if (forMs >= LATE_SHARE * limits[watch.limit]) excuse(watch, forMs, nowMs);
+    }
+    if (!this.#isKnown && nowMs < this.#nextMs && forMs < limits.loopMs) return;
     let isStalled = false;
     for (const watch of this.#watches) {
-      if (isOverloaded) excuse(watch, forMs, nowMs);
       this.#look(watch, nowMs);
       isStalled ||= watch.begunMs !== undefined;
     }
-    if (forMs >= this.#parts.limits.loopMs) {
+    if (forMs >= limits.loopMs) {
       this.#tell({ what: 'loop', forMs, ended: true });
+      const overloadedMs = Math.max(applier.slice.overrunMs, this.#readBacklogMs);
       // The stall is over, but there may be more of them, so the core has to know.
-      if (!isOverloaded) this.#tellCore(true);
+      if (nowMs - overloadedMs >= OVERLOAD_MS) this.#tellCore(true);
     }
     this.#tellCore(isStalled);
     this.#warnIfStuck(nowMs);

@@ -19,6 +19,7 @@ class Bench {
   readonly core: boolean[] = [];
   readonly stalls = new Stalls({
     limits: this.limits,
+    clock: { now: () => 1000 },
     writer: this.store,
     applier: this.machine,
     logger: { ...silentLogger, warn: (_, text) => void this.warnings.push(text) },
@@ -32,9 +33,13 @@ class Bench {
 }
 
 describe('a watch over the stalls of an overloaded member', () => {
-  it('reports a late turn, and has the leadership offered only once the overload is over', () => {
-    const { core, machine, stalls, told } = new Bench();
-    machine.slice.overrunMs = 1000;
+  it.each([
+    ['entries', ({ machine }) => (machine.slice.overrunMs = 1000)],
+    ['queries', ({ stalls }) => stalls.noteReadBacklog()],
+  ])('reports a late turn, but offers no leadership while %s wait', (_, overload) => {
+    const bench = new Bench();
+    const { core, stalls, told } = bench;
+    overload(bench);
     stalls.beginTurn(60);
     stalls.expire(2000);
     expect([told.length, core]).toEqual([1, []]);
@@ -44,8 +49,7 @@ describe('a watch over the stalls of an overloaded member', () => {
   });
 
   it('does not blame the store for late turns, and still finds a write that hangs', () => {
-    const { core, machine, stalls, store } = new Bench();
-    machine.slice.overrunMs = 1000;
+    const { core, stalls, store } = new Bench();
     store.busySinceMs = 1000;
     for (const nowMs of [1050, 1100]) {
       stalls.beginTurn(40);
@@ -55,6 +59,17 @@ describe('a watch over the stalls of an overloaded member', () => {
     store.busySinceMs = 1110;
     expect(stalls.nextExpiry()).toBe(1210);
     stalls.expire(1210);
+    expect(core).toEqual([true]);
+  });
+
+  it('finds a write that hangs at its limit, although each turn is a little late', () => {
+    const { core, machine, stalls, store } = new Bench();
+    machine.slice.overrunMs = 1000;
+    store.busySinceMs = 1000;
+    for (let nowMs = 1004; nowMs <= 1100; nowMs += 4) {
+      stalls.beginTurn(4);
+      stalls.expire(nowMs);
+    }
     expect(core).toEqual([true]);
   });
 });
