@@ -136,7 +136,7 @@ describe('a stalled leader transfers its leadership', () => {
     await world.elect('a');
     const { term } = leader.status();
     clock.stall();
-    const reads = [1, 2, 3].map(() => leader.read(undefined, { consistency: 'local' }));
+    const reads = Array.from({ length: 8 }, () => leader.read(undefined, { consistency: 'local' }));
     await world.clock.advance(70);
     clock.goOn();
     await world.value(Promise.all(reads));

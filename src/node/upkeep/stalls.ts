@@ -18,7 +18,7 @@
 //
 // Overload is not a stall. The load would follow the leadership, and each election would add to it.
 // So a late turn is no reason to hand over while entries or queries come faster than they can be
-// handled. And a write needs several turns to end, so a very late turn is not counted against it.
+// handled. And a write needs several turns to end, so its first very late turns are not counted.
 //
 // A stall that goes on for seconds makes the member stuck. It still hears the leader and forwards
 // commands, but it applies nothing, so it would never learn that it has been granted a lock.
@@ -50,10 +50,12 @@ const names: Readonly<Record<StallEvent['what'], string>> = {
   loop: 'the event loop',
 };
 
-/** How long a member counts as overloaded after the last sign of it. */
+/** How long a member counts as overloaded after entries have had to wait. */
 const OVERLOAD_MS = 10_000;
 /** A turn is very late from this share of a limit on. Ordinary load causes shorter delays. */
 const LATE_SHARE = 1 / 20;
+/** Work that has had this many turns is not waiting for the event loop. */
+const MAX_EXCUSED_TURNS = 10;
 
 /** A stall makes the member stuck after this time, or after `STUCK_LIMITS` of its limit. */
 export const STUCK_MS = 5000;
@@ -69,8 +71,8 @@ interface StallWatch {
   begunMs: number | undefined;
   /** True if the host has been told of that stall. */
   isReported: boolean;
-  /** How long the event loop was late during the work that began at `sinceMs`. */
-  excused: { readonly sinceMs: number; readonly ms: number } | undefined;
+  /** The very late turns during the work that began at `sinceMs`, and their total delay. */
+  excused: { readonly sinceMs: number; readonly turns: number; readonly ms: number } | undefined;
 }
 
 export class Stalls {
@@ -78,8 +80,8 @@ export class Stalls {
   readonly #watches: readonly StallWatch[];
   /** How late the latest turn came since the last check, at most. */
   #lateMs = 0;
-  /** When a query last had to wait for another turn. */
-  #readBacklogMs = Number.NEGATIVE_INFINITY;
+  /** True if queries have been put off since the last check. */
+  #hasReadBacklog = false;
   /** The core was told of a stall, and not of its end. */
   #isKnown = false;
   #wasStuck = false;
@@ -139,7 +141,7 @@ export class Stalls {
   }
 
   noteReadBacklog(): void {
-    this.#readBacklogMs = this.#parts.clock.now();
+    this.#hasReadBacklog = true;
   }
 
   /** The lateness is judged in `expire`: whatever has arrived meanwhile is handled first. */
@@ -150,7 +152,9 @@ export class Stalls {
   expire(nowMs: number): void {
     const { applier, limits } = this.#parts;
     const forMs = this.#lateMs;
+    const isOverloaded = this.#hasReadBacklog || nowMs - applier.slice.overrunMs < OVERLOAD_MS;
     this.#lateMs = 0;
+    this.#hasReadBacklog = false;
     for (const watch of this.#watches) {
       if (forMs >= LATE_SHARE * limits[watch.limit]) excuse(watch, forMs, nowMs);
     }
@@ -162,9 +166,8 @@ export class Stalls {
     }
     if (forMs >= limits.loopMs) {
       this.#tell({ what: 'loop', forMs, ended: true });
-      const overloadedMs = Math.max(applier.slice.overrunMs, this.#readBacklogMs);
       // The stall is over, but there may be more of them, so the core has to know.
-      if (nowMs - overloadedMs >= OVERLOAD_MS) this.#tellCore(true);
+      if (!isOverloaded) this.#tellCore(true);
     }
     this.#tellCore(isStalled);
     this.#warnIfStuck(nowMs);
@@ -230,7 +233,7 @@ export class Stalls {
   #stuckMsAt(nowMs: number): number {
     const times = this.#watches.map((watch) => {
       const limitMs = this.#parts.limits[watch.limit];
-      const forMs = nowMs - Math.max(this.#dueMs(watch) - limitMs, this.#progressMs(watch));
+      const forMs = nowMs - Math.max(watch.sinceMs(), this.#progressMs(watch));
       return forMs >= Math.max(STUCK_MS, STUCK_LIMITS * limitMs) ? forMs : 0;
     });
     return Math.max(...times);
@@ -254,6 +257,7 @@ function excusedMs({ excused, sinceMs }: StallWatch): number {
 
 function excuse(watch: StallWatch, lateMs: number, nowMs: number): void {
   const sinceMs = watch.sinceMs();
-  if (sinceMs > nowMs) return;
-  watch.excused = { sinceMs, ms: Math.min(excusedMs(watch) + lateMs, nowMs - sinceMs) };
+  const turns = watch.excused?.sinceMs === sinceMs ? watch.excused.turns + 1 : 1;
+  if (sinceMs > nowMs || turns > MAX_EXCUSED_TURNS) return;
+  watch.excused = { sinceMs, turns, ms: Math.min(excusedMs(watch) + lateMs, nowMs - sinceMs) };
 }

@@ -19,7 +19,6 @@ class Bench {
   readonly core: boolean[] = [];
   readonly stalls = new Stalls({
     limits: this.limits,
-    clock: { now: () => 1000 },
     writer: this.store,
     applier: this.machine,
     logger: { ...silentLogger, warn: (_, text) => void this.warnings.push(text) },
@@ -60,6 +59,26 @@ describe('a watch over the stalls of an overloaded member', () => {
     expect(stalls.nextExpiry()).toBe(1210);
     stalls.expire(1210);
     expect(core).toEqual([true]);
+  });
+
+  it('finds a write that hangs although every turn is very late, and is stuck in time', () => {
+    const { stalls, store, told, warnings } = new Bench();
+    store.busySinceMs = 1000;
+    for (let nowMs = 1010; nowMs <= 6000; nowMs += 10) {
+      stalls.beginTurn(10);
+      stalls.expire(nowMs);
+    }
+    expect(told).toEqual([{ what: 'store', forMs: 200, ended: false }]);
+    expect(warnings.at(-1)).toContain('this member is stuck');
+  });
+
+  it('offers the leadership for a late turn that follows a backlog of queries', () => {
+    const { core, stalls } = new Bench();
+    stalls.noteReadBacklog();
+    stalls.expire(1000);
+    stalls.beginTurn(60);
+    stalls.expire(1100);
+    expect(core).toEqual([true, false]);
   });
 
   it('finds a write that hangs at its limit, although each turn is a little late', () => {
