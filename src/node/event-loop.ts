@@ -33,6 +33,9 @@ export class EventLoop {
   readonly #parts: EventLoopParts;
   readonly #state: RaftState;
   readonly #clock: Clock;
+  /** When the previous turn ended, and how long it took. */
+  #endedMs = Number.NEGATIVE_INFINITY;
+  #tookMs = 0;
   #timer: { readonly dueMs: number; readonly cancel: Cancel } | undefined;
 
   constructor(parts: EventLoopParts) {
@@ -54,7 +57,7 @@ export class EventLoop {
   #turn(begunMs: number, lateMs: number): void {
     const { failed, proposals, queue, reads, runner, turns } = this.#parts;
     try {
-      turns.beginTurn(lateMs);
+      turns.beginTurn(lateMs, this.#tookMs + Math.min(lateMs, begunMs - this.#endedMs));
       const events = queue.take();
       const wallMs = this.#clock.wallMs();
       // Any step tells the core the time, so a turn with events usually saves this one.
@@ -78,6 +81,8 @@ export class EventLoop {
       // The disk takes longest, so its write begins before anything else is looked at.
       runner.flush();
       turns.endTurn();
+      this.#endedMs = this.#clock.now();
+      this.#tookMs = this.#endedMs - begunMs;
       this.#arm(nowMs);
     } catch (cause) {
       failed(cause);

@@ -5,8 +5,11 @@ import type { Effect, RaftEvent } from '../raft/index.ts';
 
 /** Every method is optional: a part has those that it needs. */
 export interface TurnTaker {
-  /** A turn begins, `lateMs` after it was due. */
-  beginTurn?(lateMs: number): void;
+  /**
+   * A turn begins, `lateMs` after it was due. `busyMs` is how long the event loop is known to have
+   * been busy since the previous turn began: that turn's own time, and the delay after it.
+   */
+  beginTurn?(lateMs: number, busyMs: number): void;
   /** The core has taken a step; its effects are run next. */
   stepped?(event: RaftEvent, effects: readonly Effect[]): void;
   /** Gives up whatever should have happened by `nowMs`. */
@@ -42,8 +45,8 @@ export class Turns implements Required<TurnTaker> {
     this.#failing = parts.flatMap((part) => part.failAll?.bind(part) ?? []);
   }
 
-  beginTurn(lateMs: number): void {
-    for (const begin of this.#beginning) begin(lateMs);
+  beginTurn(lateMs: number, busyMs: number): void {
+    for (const begin of this.#beginning) begin(lateMs, busyMs);
   }
 
   stepped(event: RaftEvent, effects: readonly Effect[]): void {

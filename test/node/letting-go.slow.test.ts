@@ -145,6 +145,33 @@ describe('a stalled leader transfers its leadership', () => {
     expect(leader.status()).toMatchObject({ role: 'leader', term });
   });
 
+  test('not when slow queries delay a write that needs many turns', async () => {
+    world = new World('abc');
+    const clock = new OwnClock(world.clock);
+    const stateMachine = new Recorder();
+    let queriesMs = 0;
+    clock.now = () => world.clock.now() + queriesMs;
+    stateMachine.query = () => {
+      queriesMs += 6;
+      return [];
+    };
+    const gate = new Gate();
+    const options = { clock, stateMachine, storage: hangingStorage(gate), stall: { storeMs: 40 } };
+    const leader = await world.open('a', options);
+    const stalls: StallEvent[] = [];
+    leader.on('stall', (event) => void stalls.push(event));
+    for (const id of 'bc') await world.open(id);
+    await world.elect('a');
+    gate.shut();
+    const call = leader.propose('slow');
+    await world.clock.settle();
+    const read = () => leader.read(undefined, { consistency: 'local' });
+    await world.value(Promise.all(Array.from({ length: 15 }, read)));
+    gate.open();
+    await world.value(call);
+    expect([queriesMs, stalls, leader.status().role]).toEqual([90, [], 'leader']);
+  });
+
   test('only if another member takes over, which a stalled one does not', async () => {
     const { gates, leader } = await startGated('abc', withStore);
     for (const gate of gates.values()) gate.shut();

@@ -151,7 +151,7 @@ export const OPTIONS_TABLES: Readonly<Record<string, readonly OptionsTable[]>> =
       title: 'stall',
       about:
         'How long a part of the process may stall before a leader offers its leadership. ' +
-        'A write or an entry gets more time if the event loop is very late, for ten turns at most.',
+        'Up to 20 slow turns of the event loop do not count against a write or an entry.',
       type: 'StallLimits',
       prefix: 'stall.',
       areOptional: true,

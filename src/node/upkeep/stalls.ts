@@ -18,7 +18,8 @@
 //
 // Overload is not a stall. The load would follow the leadership, and each election would add to it.
 // So a late turn is no reason to hand over while entries or queries come faster than they can be
-// handled. And a write needs several turns to end, so its first very late turns are not counted.
+// handled. And a write that begins a new segment needs over a dozen turns to end, so slow turns do
+// not count against it. A write that has had more turns is not waiting for the event loop.
 //
 // A stall that goes on for seconds makes the member stuck. It still hears the leader and forwards
 // commands, but it applies nothing, so it would never learn that it has been granted a lock.
@@ -52,10 +53,10 @@ const names: Readonly<Record<StallEvent['what'], string>> = {
 
 /** How long a member counts as overloaded after entries have had to wait. */
 const OVERLOAD_MS = 10_000;
-/** A turn is very late from this share of a limit on. Ordinary load causes shorter delays. */
-const LATE_SHARE = 1 / 20;
-/** Work that has had this many turns is not waiting for the event loop. */
-const MAX_EXCUSED_TURNS = 10;
+/** The most slow turns that do not count against one write or entry. */
+const MAX_EXCUSED_TURNS = 20;
+/** A turn is slow from this share of a limit on. So many faster ones stay within the limit. */
+const SLOW_SHARE = 1 / MAX_EXCUSED_TURNS;
 
 /** A stall makes the member stuck after this time, or after `STUCK_LIMITS` of its limit. */
 export const STUCK_MS = 5000;
@@ -71,7 +72,7 @@ interface StallWatch {
   begunMs: number | undefined;
   /** True if the host has been told of that stall. */
   isReported: boolean;
-  /** The very late turns during the work that began at `sinceMs`, and their total delay. */
+  /** The slow turns during the work that began at `sinceMs`, and their total time. */
   excused: { readonly sinceMs: number; readonly turns: number; readonly ms: number } | undefined;
 }
 
@@ -80,6 +81,8 @@ export class Stalls {
   readonly #watches: readonly StallWatch[];
   /** How late the latest turn came since the last check, at most. */
   #lateMs = 0;
+  /** How long the event loop was busy since the last check. */
+  #busyMs = 0;
   /** True if queries have been put off since the last check. */
   #hasReadBacklog = false;
   /** The core was told of a stall, and not of its end. */
@@ -145,7 +148,8 @@ export class Stalls {
   }
 
   /** The lateness is judged in `expire`: whatever has arrived meanwhile is handled first. */
-  beginTurn(lateMs: number): void {
+  beginTurn(lateMs: number, busyMs: number): void {
+    this.#busyMs = busyMs;
     this.#lateMs = Math.max(this.#lateMs, lateMs);
   }
 
@@ -156,8 +160,9 @@ export class Stalls {
     this.#lateMs = 0;
     this.#hasReadBacklog = false;
     for (const watch of this.#watches) {
-      if (forMs >= LATE_SHARE * limits[watch.limit]) excuse(watch, forMs, nowMs);
+      if (this.#busyMs >= SLOW_SHARE * limits[watch.limit]) excuse(watch, this.#busyMs, nowMs);
     }
+    this.#busyMs = 0;
     if (!this.#isKnown && nowMs < this.#nextMs && forMs < limits.loopMs) return;
     let isStalled = false;
     for (const watch of this.#watches) {
@@ -255,9 +260,9 @@ function excusedMs({ excused, sinceMs }: StallWatch): number {
   return excused !== undefined && excused.sinceMs === sinceMs() ? excused.ms : 0;
 }
 
-function excuse(watch: StallWatch, lateMs: number, nowMs: number): void {
+function excuse(watch: StallWatch, busyMs: number, nowMs: number): void {
   const sinceMs = watch.sinceMs();
   const turns = watch.excused?.sinceMs === sinceMs ? watch.excused.turns + 1 : 1;
   if (sinceMs > nowMs || turns > MAX_EXCUSED_TURNS) return;
-  watch.excused = { sinceMs, turns, ms: Math.min(excusedMs(watch) + lateMs, nowMs - sinceMs) };
+  watch.excused = { sinceMs, turns, ms: Math.min(excusedMs(watch) + busyMs, nowMs - sinceMs) };
 }

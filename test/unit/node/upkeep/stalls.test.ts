@@ -39,10 +39,10 @@ describe('a watch over the stalls of an overloaded member', () => {
     const bench = new Bench();
     const { core, stalls, told } = bench;
     overload(bench);
-    stalls.beginTurn(60);
+    stalls.beginTurn(60, 60);
     stalls.expire(2000);
     expect([told.length, core]).toEqual([1, []]);
-    stalls.beginTurn(60);
+    stalls.beginTurn(60, 60);
     stalls.expire(11_000);
     expect([told.length, core]).toEqual([2, [true, false]]);
   });
@@ -51,7 +51,7 @@ describe('a watch over the stalls of an overloaded member', () => {
     const { core, stalls, store } = new Bench();
     store.busySinceMs = 1000;
     for (const nowMs of [1050, 1100]) {
-      stalls.beginTurn(40);
+      stalls.beginTurn(40, 40);
       stalls.expire(nowMs);
     }
     expect([core, stalls.nextExpiry()]).toEqual([[], 1180]);
@@ -61,14 +61,14 @@ describe('a watch over the stalls of an overloaded member', () => {
     expect(core).toEqual([true]);
   });
 
-  it('finds a write that hangs although every turn is very late, and is stuck in time', () => {
+  it('finds a write that hangs although every turn is slow, and is stuck in time', () => {
     const { stalls, store, told, warnings } = new Bench();
     store.busySinceMs = 1000;
     for (let nowMs = 1010; nowMs <= 6000; nowMs += 10) {
-      stalls.beginTurn(10);
+      stalls.beginTurn(10, 10);
       stalls.expire(nowMs);
     }
-    expect(told).toEqual([{ what: 'store', forMs: 200, ended: false }]);
+    expect(told).toEqual([{ what: 'store', forMs: 300, ended: false }]);
     expect(warnings.at(-1)).toContain('this member is stuck');
   });
 
@@ -76,7 +76,7 @@ describe('a watch over the stalls of an overloaded member', () => {
     const { core, stalls } = new Bench();
     stalls.noteReadBacklog();
     stalls.expire(1000);
-    stalls.beginTurn(60);
+    stalls.beginTurn(60, 60);
     stalls.expire(1100);
     expect(core).toEqual([true, false]);
   });
@@ -86,7 +86,7 @@ describe('a watch over the stalls of an overloaded member', () => {
     machine.slice.overrunMs = 1000;
     store.busySinceMs = 1000;
     for (let nowMs = 1004; nowMs <= 1100; nowMs += 4) {
-      stalls.beginTurn(4);
+      stalls.beginTurn(4, 4);
       stalls.expire(nowMs);
     }
     expect(core).toEqual([true]);
@@ -173,11 +173,11 @@ describe('a watch over stalls', () => {
 
   it('tells of a loop that was late when it goes on', () => {
     const { core, stalls, told } = new Bench();
-    stalls.beginTurn(49);
+    stalls.beginTurn(49, 49);
     stalls.expire(1000);
     expect(told).toEqual([]);
-    stalls.beginTurn(70);
-    stalls.beginTurn(0);
+    stalls.beginTurn(70, 70);
+    stalls.beginTurn(0, 0);
     stalls.expire(1100);
     stalls.expire(1200);
     expect(told).toEqual([{ what: 'loop', forMs: 70, ended: true }]);
@@ -188,7 +188,7 @@ describe('a watch over stalls', () => {
     const { core, stalls, store, told } = new Bench();
     store.busySinceMs = 1000;
     stalls.expire(1100);
-    stalls.beginTurn(70);
+    stalls.beginTurn(70, 70);
     stalls.expire(1200);
     expect(core).toEqual([true]);
     expect(told.map(({ what }) => what)).toEqual(['store', 'loop']);
