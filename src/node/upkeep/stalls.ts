@@ -19,7 +19,7 @@
 // Overload is not a stall. The load would follow the leadership, and each election would add to it.
 // So a late turn is no reason to hand over while entries or queries come faster than they can be
 // handled. And a write that begins a new segment needs over a dozen turns to end, so slow turns do
-// not count against it. A write that has had more turns is not waiting for the event loop.
+// not count against that write. After twenty of them, the disk is the cause of the delay.
 //
 // A stall that goes on for seconds makes the member stuck. It still hears the leader and forwards
 // commands, but it applies nothing, so it would never learn that it has been granted a lock.
@@ -55,7 +55,7 @@ const names: Readonly<Record<StallEvent['what'], string>> = {
 const OVERLOAD_MS = 10_000;
 /** The most slow turns that do not count against one write or entry. */
 const MAX_EXCUSED_TURNS = 20;
-/** A turn is slow from this share of a limit on. So many faster ones stay within the limit. */
+/** A turn that takes this share of a limit is slow. Twenty faster turns fit within the limit. */
 const SLOW_SHARE = 1 / MAX_EXCUSED_TURNS;
 
 /** A stall makes the member stuck after this time, or after `STUCK_LIMITS` of its limit. */
