@@ -18,6 +18,7 @@ import { fromStoredRecord, toStoredRecord } from './wire-names.ts';
 export const METADATA_NAMESPACE = '.sync';
 const PEER = 'from ';
 const MAX_CURSORS = 64;
+const MAX_OVERSHOOT = 4;
 const ALL_LOSERS: LoserScan = { namespace: '', afterKey: '', since: 0 };
 
 /** The circumstances under which a checkpoint was reached. If they change, a scan follows. */
@@ -106,9 +107,10 @@ export function decodeRecord(content: Uint8Array): SyncPeerRecord {
 }
 
 /**
- * Adds a cursor to the history and thins it out. It keeps the oldest cursor for each power of two
- * of distance, and the last cursor of each epoch. A site that has lost its latest writes therefore
- * finds a common cursor shortly before the loss, however long ago that was.
+ * Adds a cursor to the history and thins it out. For each cursor that is dropped, an older one
+ * stays that is at most `MAX_OVERSHOOT` times as far back. The last cursor of each epoch stays too.
+ * A site that has lost its latest writes therefore finds a common cursor shortly before the loss,
+ * however long ago that was.
  */
 export function addToCursorHistory(
   history: readonly LogCursor[],
@@ -117,15 +119,14 @@ export function addToCursorHistory(
   const older = history.filter(
     (cursor) => !isSameCursor(cursor, next) && cursor.revision <= next.revision,
   );
-  const kept = older.filter((cursor, at) => {
+  const distanceOf = ({ revision }: LogCursor): number => next.revision - revision;
+  const kept = [next];
+  for (const [at, cursor] of older.entries()) {
     const after = older[at + 1];
     const isLastOfEpoch = (older[at - 1] ?? next).site !== cursor.site;
-    const isOldest = after === undefined || powerOf(next, after) > powerOf(next, cursor);
-    return isLastOfEpoch || isOldest;
-  });
-  return [next, ...kept].slice(0, MAX_CURSORS);
-}
-
-function powerOf(next: LogCursor, { revision }: LogCursor): number {
-  return Math.floor(Math.log2(next.revision - revision + 1));
+    // Without this cursor, `after` stands in for every revision before the last cursor kept.
+    const reach = MAX_OVERSHOOT * (distanceOf(kept.at(-1) ?? next) + 1);
+    if (isLastOfEpoch || after === undefined || distanceOf(after) > reach) kept.push(cursor);
+  }
+  return kept.slice(0, MAX_CURSORS);
 }

@@ -30,7 +30,9 @@ test('for each earlier revision a cursor is kept that is at most 4 times as far 
       }
     }
   });
-  await fc.assert(property, { numRuns: howMany(50, 2000) });
+  // Halving steps put each cursor at the edge of a power of two, one after the other.
+  const examples = [[[1, 1, 5, 3, 1, 1, 1, 1]], [[1, 255, 127, 63, 31, 15, ...Array(30).fill(1)]]];
+  await fc.assert(property, { numRuns: howMany(50, 2000), examples });
 });
 
 test('the last cursor of each epoch is kept', () => {
