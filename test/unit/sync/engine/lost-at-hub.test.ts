@@ -129,6 +129,30 @@ test('an unsent deletion counts although the hub has made and lost the same one'
   expect([pricesAt(till), till.status().state]).toEqual([BACKED_UP, 'current']);
 });
 
+test('a lost write counts after a crash in the middle of its return', async () => {
+  const { hub, openTill, pass, start, world } = await openHub();
+  await hub.engine.devices.update('till', ALL);
+  const till = await openTill();
+  await pass();
+  const image = await hub.image();
+  await till.keys('prices').set('own', 1);
+  await till.keys().set('order', 1);
+  await pass();
+  till.engine.pause();
+  await world.value(hub.engine.close());
+  const restored = await start(image);
+  await restored.proposer.propose({ type: 'skip', to: 100_000 });
+  await restored.engine.devices.update('till', { grants: GRANTS });
+  till.engine.resume();
+  for (let ms = 0; ms < 70_000 && restored.get('order') === undefined; ms += 10) await pass(10);
+  const machine = await till.image();
+  await world.value(till.engine.close());
+  const reopened = await openTill({ machine });
+  await pass();
+  expect([restored.get('order'), restored.get('own', 'prices')]).toEqual([1, undefined]);
+  expect(reopened.status()).toMatchObject({ state: 'syncing', unsent: 1 });
+});
+
 test('a key that the device has once written follows the hub too', async () => {
   const { connect, hub, pass, restore, till } = await openShop();
   await hub.engine.devices.update('till', ALL);
