@@ -1,5 +1,6 @@
 // Seeds with which a search has found a bug in the replication between sites.
 import { expect, test } from 'vitest';
+import { simulateFleet } from '../../tools/sim/fleet/simulate-fleet.ts';
 import { drawLinksPlan, drawPlan, drawUnequalPlan } from '../../tools/sim/sites/draw-plan.ts';
 import { simulateMerges } from '../../tools/sim/sites/simulate-merges.ts';
 import { simulateSites } from '../../tools/sim/sites/simulate-sites.ts';
@@ -36,3 +37,10 @@ test('a removed field does not fall back to a value that a slow clock has replac
 test('a purge before version 18 keeps a deletion that is still in the history', async () => {
   expect((await simulateSites(drawUnequalPlan(96000268, false))).broken).toBeUndefined();
 });
+
+test.each([1799524035019, 1799524035028])(
+  'devices that catch up do not flood their hub with outdated merges, with the seed %i',
+  async (seed) => {
+    expect((await simulateFleet(seed)).broken).toBeUndefined();
+  },
+);

@@ -1,7 +1,7 @@
 // Ends a device's keys with a TTL or a lease in the namespaces that it may now only read.
 import { EXPIRY, hasRunOut, hasTtl, leaseOfWriter } from '../../kv/internal.ts';
 import { siteNameOf, type Version } from '../../versions/index.ts';
-import { covers, isSameDot } from '../../versions/internal.ts';
+import { isSameDot } from '../../versions/internal.ts';
 import type { DeviceSession } from '../peers/device-session.ts';
 import {
   lineageFieldFor,
@@ -20,10 +20,10 @@ export async function repeatExpiries(
   { versions }: VersionBatch,
   { grantedAt, readOnly }: NonNullable<SiteHeader['access']>,
 ): Promise<void> {
-  const expired = versions.filter(mayBeEnd).flatMap((end) => {
+  const expired = versions.filter(hasRunOut).flatMap((end) => {
     const { key, namespace } = end;
     const local = readOnly.includes(namespace) ? site.log.latest(namespace, key) : undefined;
-    if (local === undefined || !hasLifetimeLabel(local) || !hasEnded(local, end)) return [];
+    if (local === undefined || !hasLifetimeLabel(local) || !isBasedOn(end, local)) return [];
     const isOwn = siteNameOf(local.stamp.dot.site) === device.site;
     return isOwn ? { namespace, key, revision: local.revision } : [];
   });
@@ -39,15 +39,6 @@ export async function repeatExpiries(
       conditions: [...keys, granted],
     });
   }
-}
-
-/** The device may have merged its expiry with a deletion that a restore has undone here. */
-function mayBeEnd(version: Version): boolean {
-  return hasRunOut(version) || (version.deleted && version.settled === true);
-}
-
-function hasEnded(local: Version, end: Version): boolean {
-  return end.settled ? covers(end.stamp.ctx, local.stamp.dot) : isBasedOn(end, local);
 }
 
 /** A leased key has no label if it is a merge, or if release 0.8 has written it. */
