@@ -2,10 +2,9 @@
 // cursor may have passed them: the namespace was not shared at that time. Each version is read
 // once.
 
-import { hasRunOut } from '../../kv/internal.ts';
 import { type Dot, type SiteLog, siteNameOf, type Version } from '../../versions/index.ts';
-import { ownVector, writesIn } from '../../versions/internal.ts';
-import { isAbsence, isWrittenHere } from '../protocol/index.ts';
+import { ownVector } from '../../versions/internal.ts';
+import { firstDeletionIn, isAbsence, isWrittenHere, owedWritesIn } from '../protocol/index.ts';
 
 /** The part of a version that decides whether a peer lacks it. */
 export interface OwedChange {
@@ -89,16 +88,10 @@ export class SkippedChanges {
   /** The unconfirmed write that a version is, or that a conflict here has merged into it. */
   #ownWriteIn(version: Version): Dot | undefined {
     const log = this.#log;
-    const { deleted, key, namespace, revision, settled } = version;
-    if (!settled && !isWrittenHere(log, version)) return undefined;
-    if (isAbsence(version)) return undefined;
     // The peer's own deletion of the key confirms nothing, because a restore can undo it.
-    const earlier = settled && deleted ? log.latest(namespace, key, revision - 1) : undefined;
-    if (earlier?.deleted) return this.#ownWriteIn(earlier);
-    // The end of a TTL or a lease counts only if the write that has ended is unconfirmed.
-    const writes = hasRunOut(version)
-      ? Object.fromEntries(version.parents.map((dot) => [dot.site, dot.revision]))
-      : writesIn(version);
+    const own = firstDeletionIn(log, version);
+    if (isAbsence(own) || !(own.settled || isWrittenHere(log, own))) return undefined;
+    const writes = owedWritesIn(own);
     return Object.entries(ownVector(log))
       .map(([site, end]) => ({ site, revision: Math.min(end, writes[site] ?? 0) }))
       .findLast((dot) => dot.revision > (this.confirmed ?? 0));

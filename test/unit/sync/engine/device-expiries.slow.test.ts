@@ -63,27 +63,35 @@ test('an expiry does not count as unsent after a user of the hub has deleted the
   expect(till.status()).toMatchObject({ state: 'current', unsent: 0 });
 });
 
-test('an expired key stays away although a restore undoes its deletion at the hub', async () => {
-  const { hub, openTill, pass, start, world } = await openHub();
-  const till = await openTill();
-  await till.keys().set('session', 1, { ttlMs: 5000 });
-  await pass();
-  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
-  till.engine.pause();
-  await pass();
-  expireKeys(world, till);
-  await pass();
-  const image = await hub.image();
-  await hub.keys().delete('session');
-  till.engine.resume();
-  await pass();
-  await world.value(hub.engine.close());
-  const restored = await start(image);
-  await restored.proposer.propose({ type: 'skip', to: 100_000 });
-  await pass(70_000);
-  expect([restored.get('session'), till.get('session')]).toEqual([undefined, undefined]);
-  expect(till.status()).toMatchObject({ state: 'current', unsent: 0 });
-});
+test.each(['TTL', 'lease'])(
+  'a key with a %s ends although its deletion is undone',
+  async (kind) => {
+    const { hub, openTill, pass, start, world } = await openHub();
+    const till = await openTill();
+    const lease = await till.keys().grant(600_000);
+    await till.keys().set('session', 1, kind === 'TTL' ? { ttlMs: 5000 } : { lease });
+    await pass();
+    await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
+    till.engine.pause();
+    await pass();
+    expireKeys(world, till);
+    await till.keys().revoke(lease);
+    await pass();
+    expect(till.get('session')).toBeUndefined();
+    const image = await hub.image();
+    await hub.keys().delete('session');
+    till.engine.resume();
+    await pass();
+    await world.value(hub.engine.close());
+    const restored = await start(image);
+    await restored.proposer.propose({ type: 'skip', to: 100_000 });
+    await pass(70_000);
+    expireKeys(world, till);
+    await pass();
+    expect([restored.get('session'), till.get('session')]).toEqual([undefined, undefined]);
+    expect(till.status()).toMatchObject({ state: 'current', unsent: 0 });
+  },
+);
 
 test.each([
   ['old', 'new'],
