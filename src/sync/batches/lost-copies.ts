@@ -1,18 +1,13 @@
 // Plans the writes with which a device moves its copies of what its restored hub has lost into
-// conflict records. See `protocol/batches/lost-at-hub.ts`.
+// conflict records. See `lost-at-hub.ts`.
 import { idOf } from '../../conflicts/internal.ts';
 import type { Write } from '../../kv/index.ts';
 import { DISCARD } from '../../kv/internal.ts';
 import type { Version } from '../../versions/index.ts';
 import { conflictRecords, conflictsOf, RESTORE } from '../conflict-records/stored-conflict.ts';
-import {
-  absenceOf,
-  type HubFields,
-  lostIn,
-  replacedBy,
-  type VersionBatch,
-} from '../protocol/index.ts';
+import { absenceOf, type VersionBatch } from '../protocol/index.ts';
 import type { LocalSite } from '../site/local-site.ts';
+import { type HubFields, lostIn, replacedBy } from './lost-at-hub.ts';
 
 export interface Replacements {
   readonly writes: readonly Write[];

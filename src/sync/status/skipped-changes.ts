@@ -4,7 +4,8 @@
 
 import { type Dot, type SiteLog, siteNameOf, type Version } from '../../versions/index.ts';
 import { ownVector } from '../../versions/internal.ts';
-import { firstDeletionIn, isAbsence, isWrittenHere, owedWritesIn } from '../protocol/index.ts';
+import { firstDeletionIn, owedWritesIn } from '../batches/lost-at-hub.ts';
+import { isAbsence, isWrittenHere } from '../protocol/index.ts';
 
 /** The part of a version that decides whether a peer lacks it. */
 export interface OwedChange {

@@ -1,18 +1,16 @@
 // A device has copies of the writes that its restored hub has lost. In a namespace that the device
 // may only read, it can neither return nor merge them. So such a copy gives way to what the hub has
 // now, which the device learns from a scan. Only an unsent change of the device itself stays.
-import { hasRunOut } from '../../../kv/internal.ts';
+import { hasRunOut } from '../../kv/internal.ts';
 import {
   compareStamps,
   type SiteLog,
   siteNameOf,
   type Vector,
   type Version,
-} from '../../../versions/index.ts';
-import { writesIn } from '../../../versions/internal.ts';
-import type { VersionBatch } from '../formats/messages.ts';
-import { isAbsence, missingFromPage } from '../scans/infer-deletions.ts';
-import { isWrittenHere } from './log-tail.ts';
+} from '../../versions/index.ts';
+import { writesIn } from '../../versions/internal.ts';
+import { isAbsence, isWrittenHere, missingFromPage, type VersionBatch } from '../protocol/index.ts';
 
 export type HubFields = Pick<VersionBatch, 'page' | 'readOnly'>;
 
@@ -44,7 +42,7 @@ export function firstDeletionIn(log: SiteLog, version: Version): Version {
   return earlier?.deleted ? firstDeletionIn(log, earlier) : version;
 }
 
-/** The writes that a peer needs. The end of a TTL or a lease stands for the write that has ended. */
+/** The writes that a peer needs. The end of a TTL or a lease stands for the ended write. */
 export function owedWritesIn(version: Version): Vector {
   if (!hasRunOut(version)) return writesIn(version);
   return Object.fromEntries(version.parents.map((dot) => [dot.site, dot.revision]));
