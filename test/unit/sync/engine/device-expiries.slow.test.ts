@@ -93,6 +93,28 @@ test.each(['TTL', 'lease'])(
   },
 );
 
+test("a reader's deletion does not pass for an expiry once it has met a conflict", async () => {
+  const { hub, openTill, pass, world } = await openHub();
+  await hub.engine.devices.add('office', { grants: GRANTS });
+  const office = await world.site('office', { namespaces: NAMESPACES, peers: ['hub'] });
+  const till = await openTill();
+  await pass();
+  office.engine.pause();
+  await office.keys().set('session', 'older');
+  await pass();
+  await till.keys().set('session', 'newer', { ttlMs: 600_000 });
+  await pass();
+  till.engine.pause();
+  await pass();
+  office.engine.resume();
+  await pass();
+  await hub.engine.devices.update('till', { grants: [{ may: 'read', namespaces: ['*'] }] });
+  await till.keys().delete('session');
+  till.engine.resume();
+  await pass(70_000);
+  expect([hub.get('session'), till.status().unsent]).toEqual(['newer', 1]);
+});
+
 test.each([
   ['old', 'new'],
   [{ items: 1 }, { items: 2 }],
