@@ -129,3 +129,14 @@ async function check(story) {
 test('no fault costs the last backup, and afterwards exactly the newest backups stay', async () => {
   await fc.assert(fc.property(STORY, check), { numRuns: howMany(25, 500) });
 });
+
+test('a store that recovers from an outage keeps a newest backup that is dated ahead', async () => {
+  const step = (fault, minutes, more = {}) => ({ fault, minutes, offset: 0, ...more });
+  const steps = [
+    step('none', 11),
+    step('answer', 1),
+    step('remove', 1, { offset: 8 }),
+    step('put', 2, { restarts: true }),
+  ];
+  await check({ keep: 1, store: 'ordinary', steps });
+});
