@@ -3,10 +3,11 @@
 //
 // `insert … on duplicate key update` would not do: if a new row has a unique value of another one,
 // it silently changes that other row.
+
 import type { ColumnValue, Row } from '../../contracts/index.ts';
+import { splitBySize } from '../../lib/split-by-size.ts';
 import type { SqlConnection, SqlResult } from '../shared/sql-database.ts';
 import { list } from '../shared/sql-text.ts';
-import { splitBySize } from '../shared/steps.ts';
 import type {
   KeyPage,
   RefusedRow,

@@ -1,8 +1,9 @@
 // The tables in which a target in MariaDB or MySQL keeps its cursors and its rejected rows.
+
 import type { Batch } from '../../contracts/index.ts';
+import { splitBySize } from '../../lib/split-by-size.ts';
 import type { SqlConnection, SqlResult } from '../shared/sql-database.ts';
 import { hashText } from '../shared/sql-text.ts';
-import { splitBySize } from '../shared/steps.ts';
 import type { StoredCursor, StoredRejection, StreamStore } from '../sink/dialect.ts';
 import type { CursorRows } from '../sink/schema.ts';
 import { queryIfAllowed } from './mysql-server.ts';

@@ -62,23 +62,3 @@ export function withConstants({ constants }: KeyedTable, rows: readonly Row[]): 
 export function keyText({ key, sourceKey = key }: KeyedTable, row: Row): string {
   return JSON.stringify(sourceKey.map(({ source }) => row[source] ?? null));
 }
-
-/** Splits a list into parts of at most `maxSize`. A larger item gets a part of its own. */
-export function splitBySize<T>(
-  items: readonly T[],
-  sizeOf: (item: T) => number,
-  maxSize: number,
-): readonly (readonly T[])[] {
-  const parts: T[][] = [];
-  let size = Number.POSITIVE_INFINITY;
-  for (const item of items) {
-    const own = sizeOf(item);
-    if (size + own > maxSize) {
-      parts.push([]);
-      size = 0;
-    }
-    parts.at(-1)?.push(item);
-    size += own;
-  }
-  return parts;
-}

@@ -1,9 +1,12 @@
 // Gives up a device's changes that cannot be sent. Each key becomes an absence, which deletes
 // nothing at any other site, and a scan then brings the hub's version back.
+
 import type { Write } from '../../kv/index.ts';
 import { DISCARD } from '../../kv/internal.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
+import { splitBySize } from '../../lib/split-by-size.ts';
 import type { SiteLog, Version } from '../../versions/index.ts';
+import { isResolverMerge } from '../../versions/internal.ts';
 import type { PeerLink } from '../client/peer-link.ts';
 import { metadataWrite } from '../common/metadata-keys.ts';
 import { confirmedBy, keyOfStatus, storedStatus } from '../peers/stored-status.ts';
@@ -20,6 +23,7 @@ import type { LocalSite } from '../site/local-site.ts';
 import { jointWritesAfter } from '../status/joint-writes.ts';
 
 const KEYS_PER_COMMAND = 200;
+const COMMAND_BYTES = KEYS_PER_COMMAND * 2048;
 
 /** Returns the number of keys. */
 export async function discardUnsent(
@@ -53,27 +57,19 @@ async function discardFor(site: LocalSite, link: PeerLink, namespace: string): P
     ...(keys.length > 0 ? withoutOtherParts(site, link, namespace) : []),
     ...keys.flatMap((key) => log.latest(namespace, key) ?? []).map((each) => removal(log, each)),
   ];
-  const seen = new Map(all.map((each) => [each, log.latest(each.namespace, each.key)]));
-  // The application may write such a key meanwhile. A received version has a condition of its own.
-  const unchanged = (write: Write) => {
-    const { deleted, key, namespace, revision } = seen.get(write) ?? {};
-    if (write.received || key === undefined || namespace === undefined) return [];
-    return { namespace, key, revision: deleted ? 0 : (revision ?? 0) };
-  };
-  for (let at = 0; at < all.length; at += KEYS_PER_COMMAND) {
-    const writes = [...all.slice(at, at + KEYS_PER_COMMAND), ...recount];
+  for (const some of splitBySize(all, sizeOf, COMMAND_BYTES)) {
+    const writes = [...some, ...recount];
     const { record, revision } = metadata.recordOf(link.peer.site);
     const name = { namespace: METADATA_NAMESPACE, key: keyOfPeer(link.peer.site) };
     if (record !== undefined) {
       const content = encodeRecord({ ...record, checkpoint: withRescan(record.checkpoint) });
       writes.push({ ...name, content, contentType: 'application/json' });
     }
-    const conditions = [{ ...name, revision }, ...writes.flatMap(unchanged)];
     await site.propose({
       type: 'write',
       by: DISCARD,
       writes,
-      conditions,
+      conditions: [{ ...name, revision }],
       ...lineageFieldFor(log),
     });
     await site.refresh();
@@ -83,6 +79,10 @@ async function discardFor(site: LocalSite, link: PeerLink, namespace: string): P
     site.logger.info(fields, 'unsent changes were discarded');
   }
   return all.length;
+}
+
+function sizeOf({ received }: Write): number {
+  return Math.max(received?.version.content?.length ?? 0, COMMAND_BYTES / KEYS_PER_COMMAND);
 }
 
 /** A deletion whose tombstone is gone cannot be discarded, so the stored status still counts it. */
@@ -97,8 +97,10 @@ function withOnlyPurged(log: SiteLog, { peer, unsent }: PeerLink, namespace: str
 }
 
 function removal({ site }: SiteLog, local: Version): Write {
-  const { key, namespace, revision: seen } = local;
-  const version = absenceOf(local, site, DISCARD);
+  return replacement(local, absenceOf(local, site, DISCARD));
+}
+
+function replacement({ key, namespace, revision: seen }: Version, version: Version): Write {
   return { namespace, key, received: { version, take: 'source', seen, replaces: true } };
 }
 
@@ -118,14 +120,29 @@ function withoutOtherParts(site: LocalSite, { peer }: PeerLink, denied: string):
     .filter((versions) => versions.some(({ namespace }) => namespace === denied))
     .flatMap((versions) => versions.filter((each) => isShared(each) && isUnsent(each)));
   const revisions = new Set(parts.map(({ revision }) => revision));
-  return parts.flatMap((part): Write | [] => {
-    const { key, namespace } = part;
-    if (log.latest(namespace, key)?.revision !== part.revision) return [];
-    let before: Version | undefined = part;
-    while (before && revisions.has(before.revision))
-      before = log.latest(namespace, key, before.revision - 1);
-    if (!before || !isUnsent(before) || !isWrittenHere(log, before)) return removal(log, part);
-    if (before.deleted) return { namespace, key, delete: true, ifExists: true };
-    return { namespace, key, rollbackTo: before.version };
+  const byKey = new Map(parts.map((part) => [`${part.namespace}/${part.key}`, part]));
+  return [...byKey.values()].flatMap(({ key, namespace }) => {
+    const latest = log.latest(namespace, key);
+    const first = firstPartUnder(log, latest, revisions);
+    if (latest === undefined || first === undefined) return [];
+    const before = log.latest(namespace, key, first.revision - 1);
+    if (!before || !isUnsent(before) || !(before.settled || isWrittenHere(log, before)))
+      return removal(log, latest);
+    // The old stamp lets it merge with the hub's version, which a new write would replace.
+    return replacement(latest, { ...before, settled: true });
   });
+}
+
+/** The earliest of the parts that are followed only by other parts, and by automatic decisions. */
+function firstPartUnder(
+  log: SiteLog,
+  latest: Version | undefined,
+  parts: ReadonlySet<number>,
+): Version | undefined {
+  let first: Version | undefined;
+  for (let each = latest; each; each = log.latest(each.namespace, each.key, each.revision - 1)) {
+    if (parts.has(each.revision)) first = each;
+    else if (!each.settled && !(isWrittenHere(log, each) && isResolverMerge(each))) break;
+  }
+  return first;
 }

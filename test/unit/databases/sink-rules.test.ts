@@ -1,7 +1,7 @@
 // The decisions of the SQL sink that need no database.
+
 import { expect, test } from 'vitest';
 import { orderTables } from '../../../src/databases/shared/order-tables.ts';
-import { splitBySize } from '../../../src/databases/shared/steps.ts';
 import { Attempts } from '../../../src/databases/sink/attempts.ts';
 import type { RowWriter, TableStep } from '../../../src/databases/sink/dialect.ts';
 import {
@@ -13,6 +13,7 @@ import {
 } from '../../../src/databases/sink/registry.ts';
 import type { StoredColumn, TargetTable } from '../../../src/databases/sink/schema.ts';
 import { runSync } from '../../../src/databases/sink/work.ts';
+import { splitBySize } from '../../../src/lib/split-by-size.ts';
 
 test('a chain of 100,000 rows is sorted with parents first', () => {
   const rows = Array.from({ length: 100_000 }, (_, at) => at);

@@ -3,11 +3,11 @@
 
 import type { ColumnValue, Row } from '../../../contracts/index.ts';
 import { textStart } from '../../../lib/clip.ts';
+import { splitBySize } from '../../../lib/split-by-size.ts';
 import type { PackedRows } from '../../shared/packed-rows.ts';
 
 import type { SqlConnection, SqlParameter } from '../../shared/sql-database.ts';
 import { list, quoteName, SCHEMA, unnest } from '../../shared/sql-text.ts';
-import { splitBySize } from '../../shared/steps.ts';
 import { divide } from '../../sink/attempts.ts';
 import type { KeyPage, RefusedRow, RowWriter, TableLink, TableStep } from '../../sink/dialect.ts';
 import { findUnfilled } from '../../sink/match-table.ts';

@@ -252,6 +252,42 @@ test('other keys pass a transaction from before the first contact', async () => 
   ]);
 });
 
+test.each([
+  ['a merge', false, { text: 1, title: 0 }],
+  ['a merge, after an unsent edit', true, { text: 1, title: 1 }],
+])('a discard takes back its part of %s', async (_, isEdited, expected) => {
+  const { hub, laptop, narrowAfter, pass, world } = await openLaptop();
+  await laptop.keys('drafts').set('17', { text: 0, title: 0 });
+  await pass();
+  await narrowAfter(async () => {
+    const draft = { text: 0, title: Number(isEdited) };
+    if (isEdited) await laptop.keys('drafts').set('17', draft);
+    await setAll(laptop, { ...draft, isSubmitted: true }, 'drafts/17', 'submitted/17');
+    await hub.keys('drafts').set('17', { text: 1, title: 0 });
+  });
+  expect(laptop.latest('17', 'drafts').kind).toBe('merge');
+  expect(await world.value(laptop.engine.discardUnsent('submitted'))).toBe(2);
+  await pass();
+  for (const site of [hub, laptop])
+    expect(getAll(site, 'drafts/17', 'submitted/17')).toEqual([expected, undefined]);
+  expect(laptop.status()).toMatchObject({ state: 'current', unsent: 0 });
+});
+
+test.each(['earlier', 'later'])('a discard gives way to the %s write of the hub', async (when) => {
+  const { hub, laptop, narrowAfter, pass, world } = await openLaptop();
+  await narrowAfter(async () => {
+    if (when === 'earlier') await hub.keys('drafts').set('17', 'hub');
+    await pass();
+    await setAll(laptop, 'part', 'drafts/17', 'submitted/17');
+    await pass();
+    if (when === 'later') await hub.keys('drafts').set('17', 'hub');
+  });
+  await world.value(laptop.engine.discardUnsent('submitted'));
+  await pass();
+  expect([hub, laptop].map((site) => site.get('17', 'drafts'))).toEqual(['hub', 'hub']);
+  expect(laptop.status()).toMatchObject({ state: 'current', unsent: 0 });
+});
+
 test.each(['leak', 'edited'])('a transaction is discarded as a whole: %s', async (draft) => {
   const { hub, laptop, narrowAfter, pass, submit, world } = await openLaptop();
   await narrowAfter(async () => {
