@@ -5,8 +5,8 @@ import type { Write } from '../../kv/index.ts';
 import { DISCARD } from '../../kv/internal.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import { splitBySize } from '../../lib/split-by-size.ts';
-import type { SiteLog, Version } from '../../versions/index.ts';
-import { isResolverMerge } from '../../versions/internal.ts';
+import { type SiteLog, siteNameOf, type Version } from '../../versions/index.ts';
+import { covers, isResolverMerge } from '../../versions/internal.ts';
 import type { PeerLink } from '../client/peer-link.ts';
 import { metadataWrite } from '../common/metadata-keys.ts';
 import { confirmedBy, keyOfStatus, storedStatus } from '../peers/stored-status.ts';
@@ -57,7 +57,20 @@ async function discardFor(site: LocalSite, link: PeerLink, namespace: string): P
     ...(keys.length > 0 ? withoutOtherParts(site, link, namespace) : []),
     ...keys.flatMap((key) => log.latest(namespace, key) ?? []).map((each) => removal(log, each)),
   ];
-  for (const some of splitBySize(all, sizeOf, COMMAND_BYTES)) {
+  const seen = new Map(all.map((each) => [each, log.latest(each.namespace, each.key)]));
+  // The application may write such a key meanwhile. A received version has a condition of its own.
+  const unchanged = (write: Write) => {
+    const { deleted, key, namespace, revision } = seen.get(write) ?? {};
+    if (write.received || key === undefined || namespace === undefined) return [];
+    return { namespace, key, revision: deleted ? 0 : (revision ?? 0) };
+  };
+  const { returned = [], rest = [] } = Object.groupBy(all, ({ received }) =>
+    received?.version.settled ? 'returned' : 'rest',
+  );
+  // Beside the hub's record, these versions would seem to be from the hub, and not count as unsent.
+  for (const writes of splitBySize(returned, sizeOf, COMMAND_BYTES))
+    await site.propose({ type: 'write', by: DISCARD, writes, ...lineageFieldFor(log) });
+  for (const some of splitBySize(rest, sizeOf, COMMAND_BYTES)) {
     const writes = [...some, ...recount];
     const { record, revision } = metadata.recordOf(link.peer.site);
     const name = { namespace: METADATA_NAMESPACE, key: keyOfPeer(link.peer.site) };
@@ -69,7 +82,7 @@ async function discardFor(site: LocalSite, link: PeerLink, namespace: string): P
       type: 'write',
       by: DISCARD,
       writes,
-      conditions: [{ ...name, revision }],
+      conditions: [{ ...name, revision }, ...writes.flatMap(unchanged)],
       ...lineageFieldFor(log),
     });
     await site.refresh();
@@ -129,7 +142,19 @@ function withoutOtherParts(site: LocalSite, { peer }: PeerLink, denied: string):
     if (!before || !isUnsent(before) || !(before.settled || isWrittenHere(log, before)))
       return removal(log, latest);
     // The old stamp lets it merge with the hub's version, which a new write would replace.
-    return replacement(latest, { ...before, settled: true });
+    if (!isWrittenHere(log, before) || hasMetOthers(latest, before))
+      return replacement(latest, { ...before, settled: true });
+    if (before.deleted) return { namespace, key, delete: true, ifExists: true };
+    return { namespace, key, rollbackTo: before.version };
+  });
+}
+
+/** True if `later` includes a write of another site that `earlier` does not. */
+function hasMetOthers(later: Version, { stamp }: Version): boolean {
+  return Object.entries(later.stamp.ctx).some(([site, revision]) => {
+    return (
+      siteNameOf(site) !== siteNameOf(stamp.dot.site) && !covers(stamp.ctx, { site, revision })
+    );
   });
 }
 

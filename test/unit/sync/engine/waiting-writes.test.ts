@@ -266,11 +266,29 @@ test.each([
     await hub.keys('drafts').set('17', { text: 1, title: 0 });
   });
   expect(laptop.latest('17', 'drafts').kind).toBe('merge');
+  laptop.engine.pause();
   expect(await world.value(laptop.engine.discardUnsent('submitted'))).toBe(2);
+  expect(laptop.status().unsent).toBeGreaterThanOrEqual(Number(isEdited));
+  laptop.engine.resume();
   await pass();
   for (const site of [hub, laptop])
     expect(getAll(site, 'drafts/17', 'submitted/17')).toEqual([expected, undefined]);
   expect(laptop.status()).toMatchObject({ state: 'current', unsent: 0 });
+});
+
+test('a write that returns after a discard keeps its lease', async () => {
+  const { hub, laptop, narrowAfter, pass, submit, world } = await openLaptop();
+  const lease = await laptop.keys('drafts').grant(600_000);
+  await narrowAfter(async () => {
+    await laptop.keys('drafts').set('17', 'leased', { lease });
+    await submit();
+  });
+  await world.value(laptop.engine.discardUnsent('submitted'));
+  await pass();
+  expect(hub.get('17', 'drafts')).toBe('leased');
+  await laptop.keys('drafts').revoke(lease);
+  await pass();
+  expect(hub.get('17', 'drafts')).toBeUndefined();
 });
 
 test.each(['earlier', 'later'])('a discard gives way to the %s write of the hub', async (when) => {
