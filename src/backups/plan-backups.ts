@@ -72,7 +72,9 @@ export function planBackups(
 
   const refusedMs = monotonicMs - (memory.refusedSinceMs ?? monotonicMs);
   const mayBeFull = kept.size > keep && refusedMs >= Math.min(FULL_AFTER_MS, everyMs / 2);
-  const surplus = (kept.size > keep + 1 ? spared.at(-1) : undefined) ?? oldest;
+  // The last name may be that of the newest backup, even if it is dated ahead.
+  const doubtful = spared.findLast((backup) => backup !== last);
+  const surplus = (kept.size > keep + 1 ? doubtful : undefined) ?? oldest;
   return {
     isUploadDue: !isCurrent || memory.gaps > 0,
     remove: listing.backups.flatMap((backup) => (kept.has(backup) ? [] : backup.name)).reverse(),
