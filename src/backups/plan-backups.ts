@@ -72,7 +72,7 @@ export function planBackups(
 
   const refusedMs = monotonicMs - (memory.refusedSinceMs ?? monotonicMs);
   const mayBeFull = kept.size > keep && refusedMs >= Math.min(FULL_AFTER_MS, everyMs / 2);
-  // The last name may be that of the newest backup, even if it is dated ahead.
+  // The backup whose name sorts last may be the newest one, even if it is dated ahead.
   const doubtful = spared.findLast((backup) => backup !== last);
   const surplus = (kept.size > keep + 1 ? doubtful : undefined) ?? oldest;
   return {

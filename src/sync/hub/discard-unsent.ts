@@ -1,5 +1,6 @@
-// Gives up a device's changes that cannot be sent. Each key becomes an absence, which deletes
-// nothing at any other site, and a scan then brings the hub's version back.
+// Gives up a device's changes that cannot be sent. A key becomes an absence, which deletes nothing
+// at any other site, and a scan then brings the hub's version back. If a discarded transaction has
+// replaced a write that can still be sent, that write returns instead.
 
 import type { Write } from '../../kv/index.ts';
 import { DISCARD } from '../../kv/internal.ts';
@@ -67,7 +68,8 @@ async function discardFor(site: LocalSite, link: PeerLink, namespace: string): P
   const { returned = [], rest = [] } = Object.groupBy(all, ({ received }) =>
     received?.version.settled ? 'returned' : 'rest',
   );
-  // Beside the hub's record, these versions would seem to be from the hub, and not count as unsent.
+  // A command that ends with the hub's record passes for the hub's batch. The returned versions
+  // must count as unsent, so they get commands without that record.
   for (const writes of splitBySize(returned, sizeOf, COMMAND_BYTES))
     await site.propose({ type: 'write', by: DISCARD, writes, ...lineageFieldFor(log) });
   for (const some of splitBySize(rest, sizeOf, COMMAND_BYTES)) {
@@ -94,6 +96,7 @@ async function discardFor(site: LocalSite, link: PeerLink, namespace: string): P
   return all.length;
 }
 
+/** Each write counts with a minimum size, which limits a command to `KEYS_PER_COMMAND`. */
 function sizeOf({ received }: Write): number {
   return Math.max(received?.version.content?.length ?? 0, COMMAND_BYTES / KEYS_PER_COMMAND);
 }
@@ -141,7 +144,7 @@ function withoutOtherParts(site: LocalSite, { peer }: PeerLink, denied: string):
     const before = log.latest(namespace, key, first.revision - 1);
     if (!before || !isUnsent(before) || !(before.settled || isWrittenHere(log, before)))
       return removal(log, latest);
-    // The old stamp lets it merge with the hub's version, which a new write would replace.
+    // With its old stamp, `before` merges with the hub's edit. A rollback would replace that edit.
     if (!isWrittenHere(log, before) || hasMetOthers(latest, before))
       return replacement(latest, { ...before, settled: true });
     if (before.deleted) return { namespace, key, delete: true, ifExists: true };
