@@ -7,13 +7,13 @@ import { SyncWorld } from '../../../support/sync/sync-world.ts';
 const MEMBERS = ['eu', 'eu-2', 'eu-3'];
 
 /** The first member leads, and all share one machine. */
-async function openMembers(peers) {
+async function openMembers(peers, wrap = (proposer, _address, _world) => proposer) {
   const world = new SyncWorld({ hasTerms: true });
   onTestFinished(async () => void (await world.close()));
   const eu = await world.site('eu', { peers });
   const followers = [];
   for (const address of MEMBERS.slice(1)) {
-    const proposer = { ...eu.proposer, whileLeader: async () => {} };
+    const proposer = wrap({ ...eu.proposer, whileLeader: async () => {} }, address, world);
     const shared = { proposer, machine: eu.machine, clock: world.clock };
     const engine = new SyncEngine({
       ...shared,
@@ -43,6 +43,37 @@ test('a push arrives through a balancer that gives each request to the next memb
     expect(eu.get('order')).toBe(value);
   }
   expect(requests).toBeLessThan(60);
+});
+
+test.each([
+  ['knows', 1000],
+  ['does not know', 11_000],
+])('pushes pass a member that %s that it is cut off', async (what, timeoutMs) => {
+  let isCutOff = false;
+  const { eu, world } = await openMembers([{ site: 'us' }], (proposer, address, { clock }) => {
+    const unlessCutOff = (call) => async (input) => {
+      if (!isCutOff || address !== 'eu-2') return call(input);
+      await new Promise((resolve) => clock.after(10_000, resolve));
+      throw new CoxswainError('ERR_TIMEOUT', 'no answer', { retryable: true });
+    };
+    const [propose, read] = [proposer.propose, proposer.read].map(unlessCutOff);
+    const outage = () => (isCutOff && what === 'knows' ? 'no leader is known' : undefined);
+    return { ...proposer, propose, read, outage };
+  });
+  // The balancer gives each request to the same member first.
+  const carry = world.lines.carry.bind(world.lines);
+  vi.spyOn(world.lines, 'carry').mockImplementation((from, request, signal) =>
+    carry(from, { ...request, address: 'eu-2' }, signal).catch(() => carry(from, request, signal)),
+  );
+  const us = await world.site('us', { peers: ['eu'] });
+  await world.clock.advance(3000);
+  isCutOff = true;
+  await us.keys().set('order', 1);
+  await world.value(us.engine.waitFor('eu', undefined, { timeoutMs: 20_000 + timeoutMs }));
+  await us.keys().set('order', 2);
+  await world.value(us.engine.waitFor('eu', undefined, { timeoutMs }));
+  expect(eu.get('order')).toBe(2);
+  isCutOff = false;
 });
 
 test('a site that asks a follower is current after both have decided a conflict', async () => {
