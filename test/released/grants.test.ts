@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { DeviceSession } from '../../src/sync/peers/device-session.ts';
 import { owedLosers } from '../../src/sync/protocol/index.ts';
 import { SyncMetadata } from '../../src/sync/protocol/metadata/sync-metadata.ts';
+import { discardedVersions, storedDiscards } from '../../src/sync/status/discards.ts';
 import { NAMESPACES, openHub } from '../support/sync/open-hub.ts';
 
 const ACCESS = `{"format":1,"denied":["prices","north"],
@@ -12,6 +13,7 @@ const DEVICE = `{"format":1,"grants":[{"may":"read","namespaces":["prices"]}],
 const FROM = `{"format":1,"namespaces":["prices"],"known":{},"marks":[],"hasLines":true,
 "place":{"cursor":{"site":"van@1","revision":7,"mark":1},"namespaces":["prices"]},
 "hasLosers":true,"owesLosers":["north"],"grantedAt":1}`;
+const DISCARDS = '{"format":1,"discards":[["prices",AFTER,LAST]]}';
 const RESTORED = '{"format":1,"cause":"point-in-time"}';
 const SENT = `{"format":1,"revision":REVISION,"lastSyncedAt":1577836803001,"clockOffsetMs":-1,
 "held":0,"confirmed":[["prices",REVISION],["shop",REVISION]],"isInDoubt":true}`;
@@ -60,4 +62,16 @@ test('a record of 0.9.0 tells a hub which losers a device still owes from 0.8.0'
   const writes = [{ namespace: '.sync', key: 'from van', content: Buffer.from(FROM) }];
   await proposer.propose({ type: 'write', writes });
   expect(owedLosers(new SyncMetadata(machine.siteLog, []), 'van')).toEqual(['north']);
+});
+
+test('a record of 0.9.0 tells a device which transactions it has discarded', async () => {
+  const { machine, proposer } = (await openHub()).hub;
+  const after = machine.revision;
+  const write = (namespace, key, text = '1') => ({ namespace, key, content: Buffer.from(text) });
+  for (const key of ['discarded', 'later'])
+    await proposer.propose({ type: 'write', writes: NAMESPACES.map((each) => write(each, key)) });
+  const record = DISCARDS.replace('AFTER', after).replace('LAST', after + 2);
+  await proposer.propose({ type: 'write', writes: [write('.sync', 'discards', record)] });
+  const versions = discardedVersions(machine.siteLog, storedDiscards(machine.siteLog));
+  expect(Array.from(versions, ({ key }) => key)).toEqual(['discarded', 'discarded']);
 });

@@ -6,8 +6,7 @@ import type { Write } from '../../kv/index.ts';
 import { DISCARD } from '../../kv/internal.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import { splitBySize } from '../../lib/split-by-size.ts';
-import { type SiteLog, siteNameOf, type Version } from '../../versions/index.ts';
-import { covers, isResolverMerge } from '../../versions/internal.ts';
+import type { SiteLog, Version } from '../../versions/index.ts';
 import type { PeerLink } from '../client/peer-link.ts';
 import { metadataWrite } from '../common/metadata-keys.ts';
 import { confirmedBy, keyOfStatus, storedStatus } from '../peers/stored-status.ts';
@@ -21,7 +20,13 @@ import {
   withRescan,
 } from '../protocol/index.ts';
 import type { LocalSite } from '../site/local-site.ts';
-import { jointWritesAfter } from '../status/joint-writes.ts';
+import {
+  type Discard,
+  discardedVersions,
+  storeDiscard,
+  storedDiscards,
+} from '../status/discards.ts';
+import { firstPartUnder } from '../status/joint-writes.ts';
 
 const KEYS_PER_COMMAND = 200;
 const COMMAND_BYTES = KEYS_PER_COMMAND * 2048;
@@ -54,17 +59,12 @@ async function discardFor(site: LocalSite, link: PeerLink, namespace: string): P
   const keys = link.unsent.keysIn(namespace);
   // Until the last of `keys` is gone, the other parts of its transactions are held back.
   const recount = withOnlyPurged(log, link, namespace);
+  const confirmed = confirmedBy(metadata, link.peer).get(namespace) ?? 0;
+  const discard: Discard = [namespace, confirmed, log.revision];
   const all = [
-    ...(keys.length > 0 ? withoutOtherParts(site, link, namespace) : []),
+    ...(keys.length > 0 ? withoutOtherParts(site, link, discard) : []),
     ...keys.flatMap((key) => log.latest(namespace, key) ?? []).map((each) => removal(log, each)),
   ];
-  const seen = new Map(all.map((each) => [each, log.latest(each.namespace, each.key)]));
-  // The application may write such a key meanwhile. A received version has a condition of its own.
-  const unchanged = (write: Write) => {
-    const { deleted, key, namespace, revision } = seen.get(write) ?? {};
-    if (write.received || key === undefined || namespace === undefined) return [];
-    return { namespace, key, revision: deleted ? 0 : (revision ?? 0) };
-  };
   const { returned = [], rest = [] } = Object.groupBy(all, ({ received }) =>
     received?.version.settled ? 'returned' : 'rest',
   );
@@ -74,6 +74,8 @@ async function discardFor(site: LocalSite, link: PeerLink, namespace: string): P
     await site.propose({ type: 'write', by: DISCARD, writes, ...lineageFieldFor(log) });
   for (const some of splitBySize(rest, sizeOf, COMMAND_BYTES)) {
     const writes = [...some, ...recount];
+    // A transaction that is stored as discarded no longer holds its keys back.
+    if (some.at(-1) === rest.at(-1)) writes.push(storeDiscard(log, discard));
     const { record, revision } = metadata.recordOf(link.peer.site);
     const name = { namespace: METADATA_NAMESPACE, key: keyOfPeer(link.peer.site) };
     if (record !== undefined) {
@@ -84,7 +86,7 @@ async function discardFor(site: LocalSite, link: PeerLink, namespace: string): P
       type: 'write',
       by: DISCARD,
       writes,
-      conditions: [{ ...name, revision }, ...writes.flatMap(unchanged)],
+      conditions: [{ ...name, revision }],
       ...lineageFieldFor(log),
     });
     await site.refresh();
@@ -122,20 +124,21 @@ function replacement({ key, namespace, revision: seen }: Version, version: Versi
 
 /**
  * Takes back what the same transactions have written to other namespaces. A later write to such a
- * key stays, and an earlier one that is still unsent returns.
+ * key stays, and an earlier one that is still unsent returns, unless it was discarded too.
  */
-function withoutOtherParts(site: LocalSite, { peer }: PeerLink, denied: string): readonly Write[] {
+function withoutOtherParts(site: LocalSite, { peer }: PeerLink, discard: Discard): Write[] {
   const { log, metadata } = site;
   const confirmed = confirmedBy(metadata, peer);
   const isUnsent = ({ namespace, revision }: Version) => revision > (confirmed.get(namespace) ?? 0);
   const isShared = ({ namespace }: Version) =>
-    namespace !== denied &&
+    namespace !== discard[0] &&
     metadata.namespaces.includes(namespace) &&
     !peer.unshared.includes(namespace);
-  const parts = [...jointWritesAfter(log, confirmed.get(denied) ?? 0)]
-    .filter((versions) => versions.some(({ namespace }) => namespace === denied))
-    .flatMap((versions) => versions.filter((each) => isShared(each) && isUnsent(each)));
-  const revisions = new Set(parts.map(({ revision }) => revision));
+  const parts = [...discardedVersions(log, [discard])].filter(
+    (each) => isShared(each) && isUnsent(each),
+  );
+  const earlier = discardedVersions(log, storedDiscards(log));
+  const revisions = new Set([...parts, ...earlier].map(({ revision }) => revision));
   const byKey = new Map(parts.map((part) => [`${part.namespace}/${part.key}`, part]));
   return [...byKey.values()].flatMap(({ key, namespace }) => {
     const latest = log.latest(namespace, key);
@@ -144,33 +147,7 @@ function withoutOtherParts(site: LocalSite, { peer }: PeerLink, denied: string):
     const before = log.latest(namespace, key, first.revision - 1);
     if (!before || !isUnsent(before) || !(before.settled || isWrittenHere(log, before)))
       return removal(log, latest);
-    // With its old stamp, `before` merges with the hub's edit. A rollback would replace that edit.
-    if (!isWrittenHere(log, before) || hasMetOthers(latest, before))
-      return replacement(latest, { ...before, settled: true });
-    if (before.deleted) return { namespace, key, delete: true, ifExists: true };
-    return { namespace, key, rollbackTo: before.version };
+    // With its old stamp, `before` merges with the hub's edit. A new write would replace that edit.
+    return replacement(latest, { ...before, settled: true });
   });
-}
-
-/** True if `later` includes a write of another site that `earlier` does not. */
-function hasMetOthers(later: Version, { stamp }: Version): boolean {
-  return Object.entries(later.stamp.ctx).some(([site, revision]) => {
-    return (
-      siteNameOf(site) !== siteNameOf(stamp.dot.site) && !covers(stamp.ctx, { site, revision })
-    );
-  });
-}
-
-/** The earliest of the parts that are followed only by other parts, and by automatic decisions. */
-function firstPartUnder(
-  log: SiteLog,
-  latest: Version | undefined,
-  parts: ReadonlySet<number>,
-): Version | undefined {
-  let first: Version | undefined;
-  for (let each = latest; each; each = log.latest(each.namespace, each.key, each.revision - 1)) {
-    if (parts.has(each.revision)) first = each;
-    else if (!each.settled && !(isWrittenHere(log, each) && isResolverMerge(each))) break;
-  }
-  return first;
 }

@@ -3,6 +3,7 @@
 // builds on it, and waits too, with the rest of its own transaction.
 import { hasRunOut } from '../../kv/internal.ts';
 import type { SiteLog, Version } from '../../versions/index.ts';
+import { isResolverMerge } from '../../versions/internal.ts';
 import type { Confirmed } from '../peers/confirmed.ts';
 import { isWrittenHere, METADATA_NAMESPACE, type Withheld } from '../protocol/index.ts';
 
@@ -15,6 +16,8 @@ export class JointWrites implements Withheld {
   readonly #log: SiteLog;
   readonly #denied: readonly string[];
   readonly #sent: readonly string[];
+  /** The revisions of the transactions that were given up. */
+  readonly #discarded: ReadonlySet<number>;
   /** By namespace and key. */
   readonly #held = new Map<string, Map<string, HeldRange>>();
   #confirmed: Confirmed = new Map();
@@ -22,10 +25,16 @@ export class JointWrites implements Withheld {
   #revision: number | undefined;
 
   /** `denied` are the namespaces with changes that cannot be sent, and `sent` the writable ones. */
-  constructor(log: SiteLog, denied: readonly string[], sent: readonly string[]) {
+  constructor(
+    log: SiteLog,
+    denied: readonly string[],
+    sent: readonly string[],
+    discarded: Iterable<Version>,
+  ) {
     this.#log = log;
     this.#denied = denied;
     this.#sent = sent;
+    this.#discarded = new Set(Array.from(discarded, ({ revision }) => revision));
   }
 
   /** Reads the new transactions. Call it before each use. */
@@ -35,8 +44,10 @@ export class JointWrites implements Withheld {
     if ([...this.#confirmed].some(([each, last]) => since(each) < last)) this.#revision = undefined;
     this.#confirmed = confirmed;
     const after = this.#revision ?? Math.min(...this.#sent.map(since));
-    const transactions = Array.from(jointWritesAfter(this.#log, after), (versions) =>
-      versions.filter(({ namespace, revision }) => since(namespace) < revision),
+    const isOwed = ({ namespace, revision }: Version) =>
+      since(namespace) < revision && !this.#discarded.has(revision);
+    const transactions = Array.from(jointWritesAfter(this.#log, after), (each) =>
+      each.filter(isOwed),
     );
     this.#revision = this.#log.revision;
     // A discard brings the earlier unsent writes of these keys back, so those wait too.
@@ -58,7 +69,9 @@ export class JointWrites implements Withheld {
     if (!this.#holds(version)) return version;
     const { key, namespace } = version;
     const [first = 0] = this.#held.get(namespace)?.get(key) ?? [];
-    return first > 0 ? this.#log.latest(namespace, key, first - 1) : undefined;
+    const before = first > 0 ? this.#log.latest(namespace, key, first - 1) : undefined;
+    const part = firstPartUnder(this.#log, before, this.#discarded);
+    return part ? this.#log.latest(namespace, key, part.revision - 1) : before;
   }
 
   /** The number of keys in a namespace whose latest change up to `end` is held back. */
@@ -91,4 +104,18 @@ export function* jointWritesAfter(log: SiteLog, revision: number): Iterable<read
     const { versions } = next;
     if (versions.length > 1 && versions.every(isByUser)) yield versions;
   }
+}
+
+/** The earliest of the parts that are followed only by other parts, and by automatic decisions. */
+export function firstPartUnder(
+  log: SiteLog,
+  latest: Version | undefined,
+  parts: ReadonlySet<number>,
+): Version | undefined {
+  let first: Version | undefined;
+  for (let each = latest; each; each = log.latest(each.namespace, each.key, each.revision - 1)) {
+    if (parts.has(each.revision)) first = each;
+    else if (!each.settled && !(isWrittenHere(log, each) && isResolverMerge(each))) break;
+  }
+  return first;
 }

@@ -1,6 +1,6 @@
 // A device refuses a write outside its grants, and keeps one that it has confirmed before it knew.
 import { proposeWrites } from 'coxswain/kv';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { loadChecksum } from '../../../../src/lib/checksum.ts';
 import { MessageCodec } from '../../../../src/sync/codec/message-codec.ts';
 import { openHub } from '../../../support/sync/open-hub.ts';
@@ -276,16 +276,24 @@ test.each([
   expect(laptop.status()).toMatchObject({ state: 'current', unsent: 0 });
 });
 
-test('a write that returns after a discard keeps its lease', async () => {
+test.each([
+  ['deleted', false],
+  ['replaced', false],
+  ['replaced', true],
+])('a write that was %s returns with its lease; merged: %s', async (how, isMerged) => {
   const { hub, laptop, narrowAfter, pass, submit, world } = await openLaptop();
+  await laptop.keys('drafts').set('17', { text: 0, title: 0 });
+  await pass();
   const lease = await laptop.keys('drafts').grant(600_000);
   await narrowAfter(async () => {
-    await laptop.keys('drafts').set('17', 'leased', { lease });
-    await submit();
+    await laptop.keys('drafts').set('17', { text: 0, title: 1 }, { lease });
+    if (how === 'deleted') await submit();
+    else await setAll(laptop, { text: 0, title: 2 }, 'drafts/17', 'submitted/17');
+    if (isMerged) await hub.keys('drafts').set('17', { text: 1, title: 0 });
   });
   await world.value(laptop.engine.discardUnsent('submitted'));
   await pass();
-  expect(hub.get('17', 'drafts')).toBe('leased');
+  expect(hub.get('17', 'drafts')).toEqual({ text: Number(isMerged), title: 1 });
   await laptop.keys('drafts').revoke(lease);
   await pass();
   expect(hub.get('17', 'drafts')).toBeUndefined();
@@ -421,4 +429,93 @@ test('a transaction waits whole if a namespace with held keys loses its grant to
   expect(pairAtHub()).toEqual([undefined, undefined]);
   await grant(ALL);
   expect([pairAtHub(), laptop.status().state]).toEqual([[1, 1], 'current']);
+});
+
+test.each([
+  ['submitted', 'notes'],
+  ['notes', 'submitted'],
+])('two discarded transactions leave nothing in a key that both wrote: %s', async (...order) => {
+  const { grant, hub, laptop, pass, world } = await openLaptop();
+  laptop.engine.pause();
+  await setAll(laptop, 'first', 'submitted/a', 'drafts/17');
+  await setAll(laptop, 'second', 'notes/b', 'drafts/17');
+  await grant(['drafts'], ['notes', 'submitted']);
+  laptop.engine.resume();
+  await pass();
+  for (const namespace of order) {
+    await world.value(laptop.engine.discardUnsent(namespace));
+    await pass();
+  }
+  expect([hub, laptop].map((site) => site.get('17', 'drafts'))).toEqual(['leak', 'leak']);
+  expect(laptop.status().state).toBe('current');
+});
+
+test('a write that returns after a discard loses to a later write of the hub', async () => {
+  const { hub, laptop, narrowAfter, pass, submit, world } = await openLaptop();
+  await narrowAfter(async () => {
+    await laptop.keys('drafts').set('17', 'earlier');
+    await submit();
+  });
+  laptop.engine.pause();
+  await hub.keys('drafts').set('17', 'later');
+  await pass();
+  await world.value(laptop.engine.discardUnsent('submitted'));
+  laptop.engine.resume();
+  await pass();
+  expect([hub, laptop].map((site) => site.get('17', 'drafts'))).toEqual(['later', 'later']);
+});
+
+test('a discard brings back more bytes than one command may have', async () => {
+  const { hub, laptop, narrowAfter, pass, world } = await openLaptop();
+  const names = Array.from({ length: 40 }, (_, at) => `drafts/${at}`);
+  const text = 'x'.repeat(200_000);
+  await narrowAfter(async () => {
+    for (const name of names) await setAll(laptop, text, name);
+    await setAll(laptop, 'part', 'submitted/17', ...names);
+  });
+  const propose = vi.spyOn(laptop.proposer, 'propose');
+  await world.value(laptop.engine.discardUnsent('submitted'));
+  const sizes = propose.mock.calls.map(([{ writes }]) =>
+    writes.reduce((sum, { received }) => sum + (received?.version.content?.length ?? 0), 0),
+  );
+  expect(Math.max(...sizes)).toBeGreaterThan(text.length);
+  expect(Math.max(...sizes)).toBeLessThan(2 ** 19);
+  await pass();
+  expect(getAll(hub, ...names).filter((each) => each === text)).toHaveLength(names.length);
+});
+
+test('a discarded write does not stand in for a later one that still waits', async () => {
+  const { grant, hub, laptop, pass, world } = await openLaptop();
+  laptop.engine.pause();
+  await setAll(laptop, 'waiting', 'notes/b', 'drafts/b');
+  await setAll(laptop, 'discarded', 'submitted/a', 'drafts/17');
+  await setAll(laptop, 'tied', 'drafts/17', 'drafts/b');
+  await grant(['drafts'], ['notes', 'submitted']);
+  laptop.engine.resume();
+  await pass();
+  await world.value(laptop.engine.discardUnsent('submitted'));
+  await pass();
+  expect(getAll(hub, 'drafts/17', 'drafts/b')).toEqual(['leak', undefined]);
+  await grant(ALL);
+  expect(getAll(hub, 'drafts/17', 'drafts/b')).toEqual(['tied', 'tied']);
+});
+
+test('an interrupted discard lets no part of its transactions go', async () => {
+  const { hub, laptop, narrowAfter, pass, world } = await openLaptop();
+  const names = Array.from({ length: 250 }, (_, at) => `drafts/new-${at}`);
+  await narrowAfter(() => setAll(laptop, 'part', 'submitted/17', ...names));
+  const { propose } = laptop.proposer;
+  let discards = 0;
+  vi.spyOn(laptop.proposer, 'propose').mockImplementation((command) =>
+    command.by === 'discard' && ++discards === 2
+      ? Promise.reject(new Error('lost'))
+      : propose(command),
+  );
+  await expect(world.value(laptop.engine.discardUnsent('submitted'))).rejects.toThrow('lost');
+  await pass();
+  expect(getAll(hub, ...names)).not.toContain('part');
+  await world.value(laptop.engine.discardUnsent('submitted'));
+  await pass();
+  expect([...getAll(hub, ...names), ...getAll(laptop, ...names)]).not.toContain('part');
+  expect(laptop.status().state).toBe('current');
 });

@@ -1,0 +1,31 @@
+// The key `discards` in `.sync`: the transactions that a device has given up. Their writes
+// stay in its history, below later writes to the same keys, and must never return from there.
+import type { Write } from '../../kv/index.ts';
+import type { SiteLog, Version } from '../../versions/index.ts';
+import { metadataWrite, readMetadata } from '../common/metadata-keys.ts';
+import { jointWritesAfter } from './joint-writes.ts';
+
+/** Stands for the transactions that wrote to the namespace between those revisions. */
+export type Discard = readonly [namespace: string, after: number, upTo: number];
+
+const KEY = 'discards';
+
+/** The discards whose transactions the history may still have. */
+export function storedDiscards(log: SiteLog): readonly Discard[] {
+  const { value } = readMetadata<{ discards: readonly Discard[] }>(log, KEY);
+  return value?.discards.filter(([, , upTo]) => upTo > log.floor) ?? [];
+}
+
+export function storeDiscard(log: SiteLog, discard: Discard): Write {
+  return metadataWrite(KEY, { discards: [...storedDiscards(log), discard] });
+}
+
+/** All versions of the discarded transactions that wrote several keys. */
+export function* discardedVersions(log: SiteLog, discards: readonly Discard[]): Iterable<Version> {
+  for (const [denied, after, upTo] of discards) {
+    for (const versions of jointWritesAfter(log, after)) {
+      if (versions.some(({ revision }) => revision > upTo)) break;
+      if (versions.some(({ namespace }) => namespace === denied)) yield* versions;
+    }
+  }
+}
