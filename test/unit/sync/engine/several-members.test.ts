@@ -45,20 +45,16 @@ test('a push arrives through a balancer that gives each request to the next memb
   expect(requests).toBeLessThan(60);
 });
 
-test.each([
-  ['knows', 1000],
-  ['does not know', 11_000],
-])('pushes pass a member that %s that it is cut off', async (what, timeoutMs) => {
+test('pushes pass a member that is cut off from its cluster', async () => {
   let isCutOff = false;
   const { eu, world } = await openMembers([{ site: 'us' }], (proposer, address, { clock }) => {
-    const unlessCutOff = (call) => async (input) => {
+    const unlessCutOff = (call) => async (input, options) => {
       if (!isCutOff || address !== 'eu-2') return call(input);
-      await new Promise((resolve) => clock.after(10_000, resolve));
-      throw new CoxswainError('ERR_TIMEOUT', 'no answer', { retryable: true });
+      await new Promise((resolve) => clock.after(options?.timeoutMs ?? 10_000, resolve));
+      throw new CoxswainError('ERR_NO_LEADER', 'no leader was known', { retryable: true });
     };
     const [propose, read] = [proposer.propose, proposer.read].map(unlessCutOff);
-    const outage = () => (isCutOff && what === 'knows' ? 'no leader is known' : undefined);
-    return { ...proposer, propose, read, outage };
+    return { ...proposer, propose, read };
   });
   // The balancer gives each request to the same member first.
   const carry = world.lines.carry.bind(world.lines);
@@ -69,9 +65,9 @@ test.each([
   await world.clock.advance(3000);
   isCutOff = true;
   await us.keys().set('order', 1);
-  await world.value(us.engine.waitFor('eu', undefined, { timeoutMs: 20_000 + timeoutMs }));
+  await world.value(us.engine.waitFor('eu', undefined, { timeoutMs: 22_000 }));
   await us.keys().set('order', 2);
-  await world.value(us.engine.waitFor('eu', undefined, { timeoutMs }));
+  await world.value(us.engine.waitFor('eu', undefined, { timeoutMs: 2000 }));
   expect(eu.get('order')).toBe(2);
   isCutOff = false;
 });
