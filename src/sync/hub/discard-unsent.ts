@@ -65,22 +65,16 @@ async function discardFor(site: LocalSite, link: PeerLink, namespace: string): P
     ...(keys.length > 0 ? withoutOtherParts(site, link, discard) : []),
     ...keys.flatMap((key) => log.latest(namespace, key) ?? []).map((each) => removal(log, each)),
   ];
-  const { returned = [], rest = [] } = Object.groupBy(all, ({ received }) =>
-    received?.version.settled ? 'returned' : 'rest',
-  );
-  // A command that ends with the hub's record passes for the hub's batch. The returned versions
-  // must count as unsent, so they get commands without that record.
-  for (const writes of splitBySize(returned, sizeOf, COMMAND_BYTES))
-    await site.propose({ type: 'write', by: DISCARD, writes, ...lineageFieldFor(log) });
-  for (const some of splitBySize(rest, sizeOf, COMMAND_BYTES)) {
+  for (const some of splitBySize(all, sizeOf, COMMAND_BYTES)) {
     const writes = [...some, ...recount];
     // A transaction that is stored as discarded no longer holds its keys back.
-    if (some.at(-1) === rest.at(-1)) writes.push(storeDiscard(log, discard));
+    if (some.at(-1) === all.at(-1)) writes.push(storeDiscard(log, discard));
     const { record, revision } = metadata.recordOf(link.peer.site);
     const name = { namespace: METADATA_NAMESPACE, key: keyOfPeer(link.peer.site) };
     if (record !== undefined) {
       const content = encodeRecord({ ...record, checkpoint: withRescan(record.checkpoint) });
-      writes.push({ ...name, content, contentType: 'application/json' });
+      // At the end, the record would make this command pass for a batch of the hub.
+      writes.unshift({ ...name, content, contentType: 'application/json' });
     }
     await site.propose({
       type: 'write',

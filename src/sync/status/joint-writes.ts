@@ -115,7 +115,12 @@ export function firstPartUnder(
   let first: Version | undefined;
   for (let each = latest; each; each = log.latest(each.namespace, each.key, each.revision - 1)) {
     if (parts.has(each.revision)) first = each;
-    else if (!each.settled && !(isWrittenHere(log, each) && isResolverMerge(each))) break;
+    else if (!isAutomatic(log, each)) break;
   }
   return first;
+}
+
+function isAutomatic(log: SiteLog, version: Version): boolean {
+  if (version.settled) return true;
+  return isWrittenHere(log, version) && (isResolverMerge(version) || hasRunOut(version));
 }

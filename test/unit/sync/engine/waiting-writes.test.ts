@@ -519,3 +519,27 @@ test('an interrupted discard lets no part of its transactions go', async () => {
   expect([...getAll(hub, ...names), ...getAll(laptop, ...names)]).not.toContain('part');
   expect(laptop.status().state).toBe('current');
 });
+
+test('a discarded write whose lease has ended deletes nothing at the hub', async () => {
+  const { hub, laptop, narrowAfter, pass, world } = await openLaptop();
+  const lease = await laptop.keys('drafts').grant(600_000);
+  const write = (namespace) => ({ namespace, key: '17', content: Buffer.from('1') });
+  const writes = [{ ...write('drafts'), lease }, write('submitted')];
+  await narrowAfter(() => proposeWrites(laptop.proposer, { writes }));
+  await laptop.keys('drafts').revoke(lease);
+  await world.value(laptop.engine.discardUnsent('submitted'));
+  await pass();
+  expect([hub, laptop].map((site) => site.get('17', 'drafts'))).toEqual(['leak', 'leak']);
+});
+
+test('a small discard is one command, so it cannot fail halfway', async () => {
+  const { laptop, narrowAfter, submit, world } = await openLaptop();
+  await narrowAfter(async () => {
+    await laptop.keys('drafts').set('17', 'earlier');
+    await submit();
+  });
+  const propose = vi.spyOn(laptop.proposer, 'propose');
+  await world.value(laptop.engine.discardUnsent('submitted'));
+  expect(propose.mock.calls.filter(([{ by }]) => by === 'discard')).toHaveLength(1);
+  expect(getAll(laptop, 'drafts/17', 'submitted/17')).toEqual(['earlier', undefined]);
+});
