@@ -3,6 +3,7 @@ import { fromRows, type Mutant } from '../mutant.ts';
 
 const ADMIT = 'src/sync/hub/admit.ts';
 const DEVICE_SCAN = 'src/sync/protocol/batches/device-scan.ts';
+const DISCARD = 'src/sync/hub/discard-unsent.ts';
 const TAKEN_LOSERS = 'src/sync/protocol/batches/taken-losers.ts';
 
 export const DEVICES: readonly Mutant[] = fromRows('docs/guide/devices.md', [
@@ -103,5 +104,33 @@ export const DEVICES: readonly Mutant[] = fromRows('docs/guide/devices.md', [
     ADMIT,
     'return !hasLifetimeLabel(local);',
     'return false;',
+  ],
+  [
+    'second-discard-brings-back-the-first',
+    'a discard brings back a waiting write of a transaction that was discarded before',
+    DISCARD,
+    '[...parts, ...earlier]',
+    'parts',
+  ],
+  [
+    'interrupted-discard-releases-keys',
+    'a discard stops holding the waiting writes back before it has taken all of them back',
+    DISCARD,
+    'if (some.at(-1) === all.at(-1)) writes.push',
+    'writes.push',
+  ],
+  [
+    'discarded-write-stands-in',
+    'a device sends a discarded write in place of a later, waiting write',
+    'src/sync/status/joint-writes.ts',
+    'firstPartUnder(this.#log, before, this.#discarded)',
+    'firstPartUnder(this.#log, before, new Set())',
+  ],
+  [
+    'cut-off-member-answers-pushes',
+    'one of several members answers the pushes from a balancer, although it is cut off',
+    'src/sync/server/sync-server.ts',
+    'if (!isApplied) await site.refresh({ timeoutMs: LEADER_MS });',
+    '',
   ],
 ]);
