@@ -139,9 +139,16 @@ function withoutOtherParts(site: LocalSite, { peer }: PeerLink, discard: Discard
     const first = firstPartUnder(log, latest, revisions);
     if (latest === undefined || first === undefined) return [];
     const before = log.latest(namespace, key, first.revision - 1);
-    if (!before || !isUnsent(before) || !(before.settled || isWrittenHere(log, before)))
-      return removal(log, latest);
+    const isOwed = before && isUnsent(before) && (before.settled || isWrittenHere(log, before));
+    // The hub's copy of a leased key would return without its lease.
+    if (!isOwed && before?.lease === undefined) return removal(log, latest);
     // With its old stamp, `before` merges with the hub's edit. A new write would replace that edit.
-    return replacement(latest, { ...before, settled: true });
+    return { ...replacement(latest, { ...before, settled: true }), ...lifetimeOf(site, before) };
   });
+}
+
+/** A version whose lease has ended expires at once. */
+function lifetimeOf({ machine }: LocalSite, { lease }: Version): Pick<Write, 'keepMs' | 'lease'> {
+  if (lease === undefined) return {};
+  return machine.query({ type: 'lease', lease }).lease ? { lease } : { keepMs: 1 };
 }

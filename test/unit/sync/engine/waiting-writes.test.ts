@@ -543,3 +543,30 @@ test('a small discard is one command, so it cannot fail halfway', async () => {
   expect(propose.mock.calls.filter(([{ by }]) => by === 'discard')).toHaveLength(1);
   expect(getAll(laptop, 'drafts/17', 'submitted/17')).toEqual(['earlier', undefined]);
 });
+
+test.each(['before', 'after'])('a merged key ends with its lease, %s a discard', async (when) => {
+  const { hub, laptop, narrowAfter, pass, world } = await openLaptop();
+  const drafts = laptop.keys('drafts');
+  await drafts.set('17', { text: 0, title: 0 });
+  await pass();
+  const lease = await drafts.grant(600_000);
+  laptop.engine.pause();
+  await hub.keys('drafts').set('17', { text: 1, title: 0 });
+  await drafts.set('17', { text: 0, title: 1 }, { lease });
+  laptop.engine.resume();
+  await pass();
+  const write = (namespace) => ({ namespace, key: '17', content: Buffer.from('1'), lease });
+  const writes = [write('drafts'), write('submitted')];
+  await narrowAfter(() => proposeWrites(laptop.proposer, { writes }));
+  if (when === 'before') await drafts.revoke(lease);
+  await world.value(laptop.engine.discardUnsent('submitted'));
+  await pass();
+  if (when === 'after') {
+    expect(laptop.get('17', 'drafts')).toEqual({ text: 1, title: 1 });
+    await drafts.revoke(lease);
+  }
+  const { machine, machineVersion, term } = laptop;
+  machine.tick({ index: 0, term, timeMs: world.clock.wallMs(), machineVersion, random: () => 0 });
+  await pass();
+  expect([hub, laptop].map((site) => site.get('17', 'drafts'))).toEqual([undefined, undefined]);
+});
