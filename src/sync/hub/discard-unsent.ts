@@ -118,7 +118,7 @@ function replacement({ key, namespace, revision: seen }: Version, version: Versi
 
 /**
  * Takes back what the same transactions have written to other namespaces. A later write to such a
- * key stays, and an earlier one that is still unsent returns, unless it was discarded too.
+ * key stays. An earlier one returns if it is still unsent or has a lease, and was not discarded.
  */
 function withoutOtherParts(site: LocalSite, { peer }: PeerLink, discard: Discard): Write[] {
   const { log, metadata } = site;
