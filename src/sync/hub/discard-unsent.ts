@@ -1,6 +1,6 @@
 // Gives up a device's changes that cannot be sent. A key becomes an absence, which deletes nothing
 // at any other site, and a scan then brings the hub's version back. If a discarded transaction has
-// replaced a write that can still be sent, that write returns instead.
+// replaced a write that can still be sent, or that has a lease, that write returns instead.
 
 import type { Write } from '../../kv/index.ts';
 import { DISCARD } from '../../kv/internal.ts';
@@ -67,7 +67,7 @@ async function discardFor(site: LocalSite, link: PeerLink, namespace: string): P
   ];
   for (const some of splitBySize(all, sizeOf, COMMAND_BYTES)) {
     const writes = [...some, ...recount];
-    // A transaction that is stored as discarded no longer holds its keys back.
+    // The record comes with the last command, because it releases the keys that are held back.
     if (some.at(-1) === all.at(-1)) writes.push(storeDiscard(log, discard));
     const { record, revision } = metadata.recordOf(link.peer.site);
     const name = { namespace: METADATA_NAMESPACE, key: keyOfPeer(link.peer.site) };

@@ -5,7 +5,7 @@ import type { SiteLog, Version } from '../../versions/index.ts';
 import { metadataWrite, readMetadata } from '../common/metadata-keys.ts';
 import { jointWritesAfter } from './joint-writes.ts';
 
-/** Stands for the transactions that wrote to the namespace between those revisions. */
+/** Names the transactions that wrote to a namespace within a range of revisions. */
 export type Discard = readonly [namespace: string, after: number, upTo: number];
 
 const KEY = 'discards';
