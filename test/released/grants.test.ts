@@ -3,7 +3,8 @@ import { expect, test } from 'vitest';
 import { DeviceSession } from '../../src/sync/peers/device-session.ts';
 import { owedLosers } from '../../src/sync/protocol/index.ts';
 import { SyncMetadata } from '../../src/sync/protocol/metadata/sync-metadata.ts';
-import { discardedVersions, storedDiscards } from '../../src/sync/status/discards.ts';
+import { isDiscarded, storedDiscards } from '../../src/sync/status/discards.ts';
+import { jointWritesAfter } from '../../src/sync/status/joint-writes.ts';
 import { NAMESPACES, openHub } from '../support/sync/open-hub.ts';
 
 const ACCESS = `{"format":1,"denied":["prices","north"],
@@ -72,6 +73,8 @@ test('a record of 0.9.0 tells a device which transactions it has discarded', asy
     await proposer.propose({ type: 'write', writes: NAMESPACES.map((each) => write(each, key)) });
   const record = DISCARDS.replace('AFTER', after).replace('LAST', after + 2);
   await proposer.propose({ type: 'write', writes: [write('.sync', 'discards', record)] });
-  const versions = discardedVersions(machine.siteLog, storedDiscards(machine.siteLog));
-  expect(Array.from(versions, ({ key }) => key)).toEqual(['discarded', 'discarded']);
+  const discards = storedDiscards(machine.siteLog);
+  const transactions = [...jointWritesAfter(machine.siteLog, after)];
+  const versions = transactions.filter((each) => isDiscarded(discards, each)).flat();
+  expect(versions.map(({ key }) => key)).toEqual(['discarded', 'discarded']);
 });

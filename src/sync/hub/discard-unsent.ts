@@ -9,6 +9,7 @@ import { splitBySize } from '../../lib/split-by-size.ts';
 import type { SiteLog, Version } from '../../versions/index.ts';
 import type { PeerLink } from '../client/peer-link.ts';
 import { metadataWrite } from '../common/metadata-keys.ts';
+import { deletionsAppliedBy } from '../peers/applied-deletions.ts';
 import { confirmedBy, keyOfStatus, storedStatus } from '../peers/stored-status.ts';
 import {
   absenceOf,
@@ -20,13 +21,9 @@ import {
   withRescan,
 } from '../protocol/index.ts';
 import type { LocalSite } from '../site/local-site.ts';
-import {
-  type Discard,
-  discardedVersions,
-  storeDiscard,
-  storedDiscards,
-} from '../status/discards.ts';
-import { firstPartUnder } from '../status/joint-writes.ts';
+import { type Discard, isDiscarded, storeDiscard, storedDiscards } from '../status/discards.ts';
+import { firstPartUnder, jointWritesAfter } from '../status/joint-writes.ts';
+import { regroupWrites } from '../status/regroup-writes.ts';
 
 const KEYS_PER_COMMAND = 200;
 const COMMAND_BYTES = KEYS_PER_COMMAND * 2048;
@@ -45,15 +42,21 @@ export async function discardUnsent(
         'namespace that this device may not write, or no longer replicates',
     );
   }
+  const others = links.filter((link) => !hubs.includes(link));
   let count = 0;
   for (const link of hubs) {
-    count += await link.peer.inTurn(() => discardFor(site, link, namespace));
+    count += await link.peer.inTurn(() => discardFor(site, link, others, namespace));
     link.restart();
   }
   return count;
 }
 
-async function discardFor(site: LocalSite, link: PeerLink, namespace: string): Promise<number> {
+async function discardFor(
+  site: LocalSite,
+  link: PeerLink,
+  others: readonly PeerLink[],
+  namespace: string,
+): Promise<number> {
   await site.refresh();
   const { log, metadata } = site;
   const keys = link.unsent.keysIn(namespace);
@@ -65,6 +68,7 @@ async function discardFor(site: LocalSite, link: PeerLink, namespace: string): P
     ...(keys.length > 0 ? withoutOtherParts(site, link, discard) : []),
     ...keys.flatMap((key) => log.latest(namespace, key) ?? []).map((each) => removal(log, each)),
   ];
+  checkOnlyHere(site, others, all);
   for (const some of splitBySize(all, sizeOf, COMMAND_BYTES)) {
     const writes = [...some, ...recount];
     // The record comes with the last command, because it releases the keys that are held back.
@@ -90,6 +94,27 @@ async function discardFor(site: LocalSite, link: PeerLink, namespace: string): P
     site.logger.info(fields, 'unsent changes were discarded');
   }
   return all.length;
+}
+
+/** Another site would keep the discarded values, and could return them. */
+function checkOnlyHere(
+  site: LocalSite,
+  others: readonly PeerLink[],
+  writes: readonly Write[],
+): void {
+  const namespaces = [...new Set(writes.map(({ namespace }) => namespace))];
+  const sharing = others.find(({ peer }) =>
+    namespaces.some(
+      (each) =>
+        !peer.unshared.includes(each) && deletionsAppliedBy(site.metadata, peer, each) < Infinity,
+    ),
+  );
+  if (sharing === undefined) return;
+  const { site: name } = sharing.peer;
+  throw invalidArgument(
+    `discardUnsent: ${name} may have these changes, and would keep them. Grant the namespace ` +
+      `again, or remove ${name} first and start it with an empty data directory`,
+  );
 }
 
 /** Each write counts with a minimum size, which limits a command to `KEYS_PER_COMMAND`. */
@@ -128,10 +153,13 @@ function withoutOtherParts(site: LocalSite, { peer }: PeerLink, discard: Discard
     namespace !== discard[0] &&
     metadata.namespaces.includes(namespace) &&
     !peer.unshared.includes(namespace);
-  const parts = [...discardedVersions(log, [discard])].filter(
-    (each) => isShared(each) && isUnsent(each),
-  );
-  const earlier = discardedVersions(log, storedDiscards(log));
+  const namespaces = [discard[0], ...metadata.namespaces];
+  const since = new Map(namespaces.map((each) => [each, confirmed.get(each) ?? 0]));
+  const transactions = [...regroupWrites(log, since).transactions, ...jointWritesAfter(log, 0)];
+  const versionsOf = (discards: readonly Discard[]) =>
+    transactions.filter((each) => isDiscarded(discards, each)).flat();
+  const parts = versionsOf([discard]).filter((each) => isShared(each) && isUnsent(each));
+  const earlier = versionsOf(storedDiscards(log));
   const revisions = new Set([...parts, ...earlier].map(({ revision }) => revision));
   const byKey = new Map(parts.map((part) => [`${part.namespace}/${part.key}`, part]));
   return [...byKey.values()].flatMap(({ key, namespace }) => {

@@ -3,7 +3,6 @@
 import type { Write } from '../../kv/index.ts';
 import type { SiteLog, Version } from '../../versions/index.ts';
 import { metadataWrite, readMetadata } from '../common/metadata-keys.ts';
-import { jointWritesAfter } from './joint-writes.ts';
 
 /** Names the transactions that wrote to a namespace within a range of revisions. */
 export type Discard = readonly [namespace: string, after: number, upTo: number];
@@ -20,12 +19,13 @@ export function storeDiscard(log: SiteLog, discard: Discard): Write {
   return metadataWrite(KEY, { discards: [...storedDiscards(log), discard] });
 }
 
-/** All versions of the discarded transactions that wrote several keys. */
-export function* discardedVersions(log: SiteLog, discards: readonly Discard[]): Iterable<Version> {
-  for (const [denied, after, upTo] of discards) {
-    for (const versions of jointWritesAfter(log, after)) {
-      if (versions.some(({ revision }) => revision > upTo)) break;
-      if (versions.some(({ namespace }) => namespace === denied)) yield* versions;
-    }
-  }
+export function isDiscarded(
+  discards: readonly Discard[],
+  transaction: readonly Version[],
+): boolean {
+  return discards.some(([denied, after, upTo]) =>
+    transaction.some(
+      ({ namespace, revision }) => namespace === denied && after < revision && revision <= upTo,
+    ),
+  );
 }

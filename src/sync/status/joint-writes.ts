@@ -6,6 +6,8 @@ import type { SiteLog, Version } from '../../versions/index.ts';
 import { isResolverMerge } from '../../versions/internal.ts';
 import type { Confirmed } from '../peers/confirmed.ts';
 import { isWrittenHere, METADATA_NAMESPACE, type Withheld } from '../protocol/index.ts';
+import { type Discard, isDiscarded } from './discards.ts';
+import { regroupWrites } from './regroup-writes.ts';
 
 /** The first and the last revision that transactions hold back. */
 type HeldRange = readonly [first: number, last: number];
@@ -16,8 +18,9 @@ export class JointWrites implements Withheld {
   readonly #log: SiteLog;
   readonly #denied: readonly string[];
   readonly #sent: readonly string[];
+  readonly #discards: readonly Discard[];
   /** The revisions of the transactions that were given up. */
-  readonly #discarded: ReadonlySet<number>;
+  readonly #discarded = new Set<number>();
   /** By namespace and key. */
   readonly #held = new Map<string, Map<string, HeldRange>>();
   #confirmed: Confirmed = new Map();
@@ -29,12 +32,12 @@ export class JointWrites implements Withheld {
     log: SiteLog,
     denied: readonly string[],
     sent: readonly string[],
-    discarded: Iterable<Version>,
+    discards: readonly Discard[],
   ) {
     this.#log = log;
     this.#denied = denied;
     this.#sent = sent;
-    this.#discarded = new Set(Array.from(discarded, ({ revision }) => revision));
+    this.#discards = discards;
   }
 
   /** Reads the new transactions. Call it before each use. */
@@ -46,10 +49,7 @@ export class JointWrites implements Withheld {
     const after = this.#revision ?? Math.min(...this.#sent.map(since));
     const isOwed = ({ namespace, revision }: Version) =>
       since(namespace) < revision && !this.#discarded.has(revision);
-    const transactions = Array.from(jointWritesAfter(this.#log, after), (each) =>
-      each.filter(isOwed),
-    );
-    this.#revision = this.#log.revision;
+    const transactions = this.#read(after, since).map((each) => each.filter(isOwed));
     // A discard brings the earlier unsent writes of these keys back, so those wait too.
     for (const versions of transactions) {
       if (versions.some(({ namespace }) => this.#denied.includes(namespace)))
@@ -78,6 +78,24 @@ export class JointWrites implements Withheld {
   countIn(namespace: string, end: number): number {
     const keys = [...(this.#held.get(namespace)?.keys() ?? [])];
     return keys.filter((key) => (this.#log.latest(namespace, key)?.revision ?? 0) <= end).length;
+  }
+
+  #read(after: number, since: (namespace: string) => number): readonly (readonly Version[])[] {
+    const log = this.#log;
+    const namespaces = [...this.#denied, ...this.#sent, ...this.#discards.map(([each]) => each)];
+    const old = regroupWrites(
+      log,
+      new Map(namespaces.map((each) => [each, Math.max(after, since(each))])),
+    );
+    const transactions = [...old.transactions, ...jointWritesAfter(log, after)];
+    for (const versions of transactions) {
+      if (!isDiscarded(this.#discards, versions)) continue;
+      for (const { revision } of versions) this.#discarded.add(revision);
+    }
+    this.#revision = log.revision;
+    if (old.afterGaps.length === 0) return transactions;
+    // The lost writes may have tied any of the old ones together, so those count as one transaction.
+    return [[...old.afterGaps, ...old.transactions.flat()], ...transactions];
   }
 
   #holds({ key, namespace, revision }: Version): boolean {

@@ -570,3 +570,114 @@ test.each(['before', 'after'])('a merged key ends with its lease, %s a discard',
   await pass();
   expect([hub, laptop].map((site) => site.get('17', 'drafts'))).toEqual([undefined, undefined]);
 });
+
+/** The change log loses all transactions so far, and each key keeps its last ten versions. */
+const loseHistory = ({ machine, proposer }) =>
+  proposer.propose({ type: 'compact', revision: machine.revision });
+
+test.each([
+  ['offline', 'grant'],
+  ['offline', 'discard'],
+  ['waiting', 'grant'],
+  ['waiting', 'discard'],
+])('a transaction that has left the history while %s is whole after a %s', async (when, end) => {
+  const { grant, hub, laptop, narrowAfter, pass, restart, submit, world } = await openLaptop();
+  await narrowAfter(async () => {
+    await laptop.keys('drafts').set('before', 1);
+    await submit();
+    await laptop.keys('drafts').set('after', 1);
+    await setAll(laptop, 1, 'drafts/pair', 'notes/pair');
+    if (when === 'offline') await loseHistory(laptop);
+  });
+  if (when === 'waiting') await loseHistory(laptop);
+  const again = await restart(laptop);
+  await again.keys('drafts').set('before', 2);
+  await pass();
+  const [parts, free] = [
+    ['drafts/17', 'submitted/17'],
+    ['drafts/before', 'drafts/after', 'drafts/pair', 'notes/pair'],
+  ];
+  expect(getAll(hub, ...parts, ...free)).toEqual(['leak', undefined, 2, 1, 1, 1]);
+  expect(again.status()).toMatchObject({ state: 'syncing', unsent: 2 });
+  if (end === 'grant') await grant(ALL);
+  else expect(await world.value(again.engine.discardUnsent('submitted'))).toBe(2);
+  await pass();
+  const expected = end === 'grant' ? [undefined, 'leak'] : ['leak', undefined];
+  for (const site of [hub, again])
+    expect(getAll(site, ...parts, ...free)).toEqual([...expected, 2, 1, 1, 1]);
+  expect(again.status().state).toBe('current');
+});
+
+test('an old transaction is found although it has written on top of a faster clock', async () => {
+  const { hub, laptop, narrowAfter, pass, submit, world } = await openLaptop();
+  hub.skewMs = 20_000;
+  await hub.keys('drafts').set('17', 'leak');
+  await pass();
+  await narrowAfter(async () => {
+    await submit();
+    await pass();
+    await laptop.keys('drafts').set('17b', 1);
+    await loseHistory(laptop);
+  });
+  expect(laptop.latest('17', 'drafts').stamp.hlc).not.toBe(
+    laptop.latest('17', 'submitted').stamp.hlc,
+  );
+  expect(getAll(hub, 'drafts/17', 'drafts/17b')).toEqual(['leak', 1]);
+  await world.value(laptop.engine.discardUnsent('submitted'));
+  await pass();
+  expect(getAll(hub, 'drafts/17', 'drafts/17b')).toEqual(['leak', 1]);
+});
+
+test.each(['submitted', 'drafts'])('old changes wait if %s has lost a part', async (namespace) => {
+  const { grant, hub, laptop, narrowAfter, pass } = await openLaptop();
+  await narrowAfter(async () => {
+    await setAll(laptop, 0, 'submitted/17', 'drafts/17');
+    await setAll(laptop, 0, 'drafts/17', 'notes/17');
+    for (let count = 1; count <= 10; count++) await laptop.keys(namespace).set('17', count);
+    await loseHistory(laptop);
+  });
+  await laptop.keys('drafts').set('new', 1);
+  await pass();
+  const names = ['submitted/17', 'drafts/17', 'notes/17', 'drafts/new'];
+  expect(getAll(hub, ...names)).toEqual([undefined, 'leak', undefined, 1]);
+  expect(laptop.status()).toMatchObject({ state: 'syncing', unsent: 3 });
+  await grant(ALL);
+  expect(getAll(hub, ...names)).toEqual(getAll(laptop, ...names));
+});
+
+test.each([
+  ['peer', 'submitted'],
+  ['peer', 'drafts'],
+  ['device', 'submitted'],
+  ['device', 'drafts'],
+])('a discard is refused if another %s shares %s', async (kind, namespace) => {
+  const { laptop, narrowAfter, pass, submit, world } = await openLaptop();
+  const grants = [{ may: 'read', namespaces: [namespace] }];
+  if (kind === 'device') await laptop.engine.devices.add('phone', { grants });
+  else laptop.engine.addPeer({ site: 'phone', addresses: ['phone'] });
+  await world.site('phone', { namespaces: [namespace], peers: ['ann'] });
+  await pass();
+  await narrowAfter(submit);
+  await expect(world.value(laptop.engine.discardUnsent('submitted'))).rejects.toMatchObject({
+    code: 'ERR_INVALID_OPTION',
+    message: expect.stringContaining('phone may have'),
+  });
+  expect(getAll(laptop, 'drafts/17', 'submitted/17')).toEqual([undefined, 'leak']);
+  if (kind === 'device') await laptop.engine.devices.remove('phone');
+  else laptop.engine.removePeer('phone');
+  expect(await world.value(laptop.engine.discardUnsent('submitted'))).toBe(2);
+});
+
+test.each(['peer', 'device'])(
+  'a %s of other namespaces does not prevent a discard',
+  async (kind) => {
+    const { laptop, narrowAfter, pass, submit, world } = await openLaptop();
+    const grants = [{ may: 'read', namespaces: ['notes'] }];
+    if (kind === 'device') await laptop.engine.devices.add('phone', { grants });
+    else laptop.engine.addPeer({ site: 'phone', addresses: ['phone'] });
+    await world.site('phone', { namespaces: ['notes'], peers: ['ann'] });
+    await pass();
+    await narrowAfter(submit);
+    expect(await world.value(laptop.engine.discardUnsent('submitted'))).toBe(2);
+  },
+);
