@@ -127,6 +127,27 @@ export const DEVICES: readonly Mutant[] = fromRows('docs/guide/devices.md', [
     'firstPartUnder(this.#log, before, new Set())',
   ],
   [
+    'old-transaction-arrives-in-part',
+    'a device sends a part of a waiting transaction that its change log no longer has',
+    'src/sync/status/regroup-writes.ts',
+    'if (after >= log.floor) continue;',
+    'if (after >= 0) continue;',
+  ],
+  [
+    'lost-version-frees-its-transaction',
+    'a device sends a part of a waiting transaction whose other part it no longer stores',
+    'src/sync/status/joint-writes.ts',
+    'if (old.afterGaps.length === 0) return transactions;',
+    'if (old.afterGaps.length >= 0) return transactions;',
+  ],
+  [
+    'discard-beside-another-peer',
+    'a device discards changes that another peer keeps',
+    DISCARD,
+    'if (sharing === undefined) return;',
+    'if (sharing !== null) return;',
+  ],
+  [
     'cut-off-member-answers-pushes',
     'one of several members answers the pushes from a balancer, although it is cut off',
     'src/sync/server/sync-server.ts',

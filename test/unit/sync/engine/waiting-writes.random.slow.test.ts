@@ -13,7 +13,7 @@ const pick = (items) => items[Math.floor(random() * items.length)];
 const CASES = Array.from({ length: howMany(4, 100) }, (_, at) => at);
 const valueAt = (site, [namespace, key]) => site.get(key, namespace) ?? -1;
 
-async function openDevice() {
+async function openDevice(settings?) {
   const { hub, openTill, pass, world } = await openHub();
   async function grant(rightOf) {
     const grants = [{ may: 'read', namespaces: ['other'] }];
@@ -22,7 +22,7 @@ async function openDevice() {
     await hub.engine.devices.update('till', { grants });
   }
   await grant(() => 'write');
-  const device = { till: await openTill({ namespaces: NAMESPACES }) };
+  const device = { till: await openTill({ namespaces: NAMESPACES, settings }) };
   await pass();
   // Each transaction writes its own number.
   const transactions = [];
@@ -83,6 +83,39 @@ test.each(CASES)(
     expect(device.till.status().state).toBe('current');
   },
 );
+
+test.each(CASES)('a transaction arrives whole although the history is cut: %i', async () => {
+  const { device, grant, hub, pass, restartAtTimes, transactions, work } = await openDevice({
+    keepVersions: pick([1, 2, 10]),
+  });
+  async function compactAtTimes() {
+    const { machine, proposer } = device.till;
+    const revision = machine.revision - pick([0, 0, 3]);
+    if (random() < 0.5) await proposer.propose({ type: 'compact', revision });
+  }
+  for (let round = 0; round < 6; round++) {
+    device.till.engine.pause();
+    await work();
+    await compactAtTimes();
+    await work();
+    const rights = NAMESPACES.map(() => pick(['write', 'write', 'write', 'read', undefined]));
+    if (random() < 0.6) await grant((each) => rights[NAMESPACES.indexOf(each)]);
+    await restartAtTimes();
+    device.till.engine.resume();
+    await pass();
+    await work();
+    await compactAtTimes();
+    await pass();
+    for (const [id, names] of transactions.entries())
+      expect([0, names.length]).toContain(names.filter((name) => valueAt(hub, name) < id).length);
+    const differing = NAMES.filter((name) => valueAt(hub, name) !== valueAt(device.till, name));
+    expect(device.till.status().unsent).toBeGreaterThanOrEqual(differing.length);
+  }
+  await grant(() => 'write');
+  await pass();
+  for (const name of NAMES) expect(valueAt(hub, name)).toBe(valueAt(device.till, name));
+  expect(device.till.status().state).toBe('current');
+});
 
 test.each(CASES)('discards leave the writes of all other transactions: %i', async () => {
   const { device, grant, hub, pass, restartAtTimes, transactions, work, world } =
