@@ -2,6 +2,7 @@
 // at any other site, and a scan then brings the hub's version back. If a discarded transaction has
 // replaced a write that can still be sent, or that has a lease, that write returns instead.
 
+import { CoxswainError } from '../../errors.ts';
 import type { Write } from '../../kv/index.ts';
 import { DISCARD } from '../../kv/internal.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
@@ -27,6 +28,9 @@ import { regroupWrites } from '../status/regroup-writes.ts';
 
 const KEYS_PER_COMMAND = 200;
 const COMMAND_BYTES = KEYS_PER_COMMAND * 2048;
+const UNCERTAIN =
+  "discardUnsent: this device's history no longer shows what the transactions of these changes " +
+  'have written or replaced in other namespaces. Grant the namespace again, so that they are sent';
 
 /** Returns the number of keys. */
 export async function discardUnsent(
@@ -112,8 +116,9 @@ function checkOnlyHere(
   if (sharing === undefined) return;
   const { site: name } = sharing.peer;
   throw invalidArgument(
-    `discardUnsent: ${name} may have these changes, and would keep them. Grant the namespace ` +
-      `again, or remove ${name} first and start it with an empty data directory`,
+    `discardUnsent: ${name} may have received these changes, and would keep them. To send them, ` +
+      `grant the namespace again. To discard them, remove ${name} and repeat the call; if ${name} ` +
+      'has the changes, empty its data directory before you add it again',
   );
 }
 
@@ -153,12 +158,19 @@ function withoutOtherParts(site: LocalSite, { peer }: PeerLink, discard: Discard
     namespace !== discard[0] &&
     metadata.namespaces.includes(namespace) &&
     !peer.unshared.includes(namespace);
-  const namespaces = [discard[0], ...metadata.namespaces];
-  const since = new Map(namespaces.map((each) => [each, confirmed.get(each) ?? 0]));
-  const transactions = [...regroupWrites(log, since).transactions, ...jointWritesAfter(log, 0)];
+  const since = new Map(metadata.namespaces.map((each) => [each, confirmed.get(each) ?? 0]));
+  for (const [each, after] of [...storedDiscards(log), discard]) since.set(each, after);
+  const old = regroupWrites(log, since, [discard[0]]);
+  const isPart = (version: Version) => isShared(version) && isUnsent(version);
+  for (const { isCertain, versions } of old) {
+    if (!isCertain && isDiscarded([discard], versions) && versions.some(isPart))
+      throw new CoxswainError('ERR_COMPACTED', UNCERTAIN);
+  }
+  const certain = old.flatMap(({ isCertain, versions }) => (isCertain ? [versions] : []));
+  const transactions = [...certain, ...jointWritesAfter(log, 0)];
   const versionsOf = (discards: readonly Discard[]) =>
     transactions.filter((each) => isDiscarded(discards, each)).flat();
-  const parts = versionsOf([discard]).filter((each) => isShared(each) && isUnsent(each));
+  const parts = versionsOf([discard]).filter(isPart);
   const earlier = versionsOf(storedDiscards(log));
   const revisions = new Set([...parts, ...earlier].map(({ revision }) => revision));
   const byKey = new Map(parts.map((part) => [`${part.namespace}/${part.key}`, part]));

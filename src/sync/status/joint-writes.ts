@@ -82,20 +82,19 @@ export class JointWrites implements Withheld {
 
   #read(after: number, since: (namespace: string) => number): readonly (readonly Version[])[] {
     const log = this.#log;
-    const namespaces = [...this.#denied, ...this.#sent, ...this.#discards.map(([each]) => each)];
-    const old = regroupWrites(
-      log,
-      new Map(namespaces.map((each) => [each, Math.max(after, since(each))])),
-    );
-    const transactions = [...old.transactions, ...jointWritesAfter(log, after)];
-    for (const versions of transactions) {
+    const starts = new Map<string, number>();
+    for (const [each, start] of this.#discards) starts.set(each, Math.max(after, start));
+    for (const each of [...this.#denied, ...this.#sent])
+      starts.set(each, Math.max(after, since(each)));
+    const old = regroupWrites(log, starts, this.#denied);
+    const logged = [...jointWritesAfter(log, after)];
+    this.#revision = log.revision;
+    const certain = old.flatMap(({ isCertain, versions }) => (isCertain ? [versions] : []));
+    for (const versions of [...certain, ...logged]) {
       if (!isDiscarded(this.#discards, versions)) continue;
       for (const { revision } of versions) this.#discarded.add(revision);
     }
-    this.#revision = log.revision;
-    if (old.afterGaps.length === 0) return transactions;
-    // The lost writes may have tied any of the old ones together, so those count as one transaction.
-    return [[...old.afterGaps, ...old.transactions.flat()], ...transactions];
+    return [...old.map(({ versions }) => versions), ...logged];
   }
 
   #holds({ key, namespace, revision }: Version): boolean {

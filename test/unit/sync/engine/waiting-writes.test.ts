@@ -163,6 +163,9 @@ const setAll = (site, value, ...names) =>
     }),
   });
 const getAll = (site, ...names) => names.map((name) => site.get(...name.split('/').reverse()));
+/** The change log loses all transactions so far, and each key keeps its last ten versions. */
+const loseHistory = ({ machine, proposer }) =>
+  proposer.propose({ type: 'compact', revision: machine.revision });
 
 test.each([[['submitted']], [[]]])('other keys pass a transaction that waits: %j', async (read) => {
   const { grant, hub, laptop, narrowAfter, pass, restart, submit, world } = await openLaptop();
@@ -432,9 +435,10 @@ test('a transaction waits whole if a namespace with held keys loses its grant to
 });
 
 test.each([
-  ['submitted', 'notes'],
-  ['notes', 'submitted'],
-])('two discarded transactions leave nothing in a key that both wrote: %s', async (...order) => {
+  [['submitted', 'notes'], false],
+  [['notes', 'submitted'], false],
+  [['submitted', 'notes'], true],
+])('two discards leave nothing in a key that both wrote: %j; old: %s', async (order, isOld) => {
   const { grant, hub, laptop, pass, world } = await openLaptop();
   laptop.engine.pause();
   await setAll(laptop, 'first', 'submitted/a', 'drafts/17');
@@ -442,6 +446,7 @@ test.each([
   await grant(['drafts'], ['notes', 'submitted']);
   laptop.engine.resume();
   await pass();
+  if (isOld) await loseHistory(laptop);
   for (const namespace of order) {
     await world.value(laptop.engine.discardUnsent(namespace));
     await pass();
@@ -571,10 +576,6 @@ test.each(['before', 'after'])('a merged key ends with its lease, %s a discard',
   expect([hub, laptop].map((site) => site.get('17', 'drafts'))).toEqual([undefined, undefined]);
 });
 
-/** The change log loses all transactions so far, and each key keeps its last ten versions. */
-const loseHistory = ({ machine, proposer }) =>
-  proposer.propose({ type: 'compact', revision: machine.revision });
-
 test.each([
   ['offline', 'grant'],
   ['offline', 'discard'],
@@ -608,7 +609,12 @@ test.each([
   expect(again.status().state).toBe('current');
 });
 
-test('an old transaction is found although it has written on top of a faster clock', async () => {
+const expectUncertain = (world, laptop) =>
+  expect(world.value(laptop.engine.discardUnsent('submitted'))).rejects.toMatchObject({
+    code: 'ERR_COMPACTED',
+  });
+
+test('an old transaction that has written on top of a faster clock waits', async () => {
   const { hub, laptop, narrowAfter, pass, submit, world } = await openLaptop();
   hub.skewMs = 20_000;
   await hub.keys('drafts').set('17', 'leak');
@@ -616,33 +622,55 @@ test('an old transaction is found although it has written on top of a faster clo
   await narrowAfter(async () => {
     await submit();
     await pass();
-    await laptop.keys('drafts').set('17b', 1);
+    await laptop.keys('drafts').set('free', 1);
     await loseHistory(laptop);
   });
-  expect(laptop.latest('17', 'drafts').stamp.hlc).not.toBe(
-    laptop.latest('17', 'submitted').stamp.hlc,
-  );
-  expect(getAll(hub, 'drafts/17', 'drafts/17b')).toEqual(['leak', 1]);
-  await world.value(laptop.engine.discardUnsent('submitted'));
-  await pass();
-  expect(getAll(hub, 'drafts/17', 'drafts/17b')).toEqual(['leak', 1]);
+  expect(getAll(hub, 'drafts/17', 'drafts/free')).toEqual(['leak', 1]);
+  // Two writes of one millisecond would look the same.
+  await expectUncertain(world, laptop);
 });
 
-test.each(['submitted', 'drafts'])('old changes wait if %s has lost a part', async (namespace) => {
-  const { grant, hub, laptop, narrowAfter, pass } = await openLaptop();
+test('the earlier changes wait if a refused write is no longer stored', async () => {
+  const { grant, hub, laptop, narrowAfter, world } = await openLaptop();
   await narrowAfter(async () => {
     await setAll(laptop, 0, 'submitted/17', 'drafts/17');
-    await setAll(laptop, 0, 'drafts/17', 'notes/17');
-    for (let count = 1; count <= 10; count++) await laptop.keys(namespace).set('17', count);
+    await laptop.keys('submitted').delete('17');
+    await setAll(laptop, 1, 'drafts/17', 'notes/17');
+    await laptop.keys('drafts').set('later', 1);
     await loseHistory(laptop);
   });
-  await laptop.keys('drafts').set('new', 1);
-  await pass();
-  const names = ['submitted/17', 'drafts/17', 'notes/17', 'drafts/new'];
-  expect(getAll(hub, ...names)).toEqual([undefined, 'leak', undefined, 1]);
+  const names = ['drafts/17', 'notes/17', 'drafts/later'];
+  expect(getAll(hub, ...names)).toEqual(['leak', undefined, 1]);
   expect(laptop.status()).toMatchObject({ state: 'syncing', unsent: 3 });
+  await expectUncertain(world, laptop);
   await grant(ALL);
-  expect(getAll(hub, ...names)).toEqual(getAll(laptop, ...names));
+  expect(getAll(hub, ...names)).toEqual([1, 1, 1]);
+});
+
+test('a discard is refused if a write that should return is no longer stored', async () => {
+  const { laptop, narrowAfter, submit, world } = await openLaptop();
+  await narrowAfter(async () => {
+    await laptop.keys('drafts').set('17', 'edited');
+    await submit();
+    await loseHistory(laptop);
+  });
+  await expectUncertain(world, laptop);
+  expect(laptop.get('17', 'submitted')).toBe('leak');
+});
+
+test('keys that have lost versions keep syncing beside an old transaction', async () => {
+  const { hub, laptop, narrowAfter, pass, restart, submit } = await openLaptop();
+  await narrowAfter(submit);
+  for (let count = 1; count <= 12; count++) await laptop.keys('drafts').set('counter', count);
+  await laptop.keys('drafts').set('gone', 1);
+  await laptop.keys('drafts').delete('gone');
+  await pass();
+  await loseHistory(laptop);
+  const again = await restart(laptop);
+  await setAll(again, 13, 'drafts/counter', 'drafts/gone');
+  await pass();
+  expect(getAll(hub, 'drafts/17', 'drafts/counter', 'drafts/gone')).toEqual(['leak', 13, 13]);
+  expect(again.status().unsent).toBe(2);
 });
 
 test.each([
