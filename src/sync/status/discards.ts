@@ -12,7 +12,7 @@ const KEY = 'discards';
 /** The discards whose transactions the history may still have. */
 export function storedDiscards(log: SiteLog): readonly Discard[] {
   const { value } = readMetadata<{ discards: readonly Discard[] }>(log, KEY);
-  return value?.discards.filter(([, , upTo]) => upTo > log.floor) ?? [];
+  return value?.discards.filter(([, , upTo]) => upTo >= log.floor) ?? [];
 }
 
 export function storeDiscard(log: SiteLog, discard: Discard): Write {
