@@ -7,7 +7,8 @@ import type { Write } from '../../kv/index.ts';
 import { DISCARD } from '../../kv/internal.ts';
 import { invalidArgument } from '../../lib/error-helpers.ts';
 import { splitBySize } from '../../lib/split-by-size.ts';
-import type { SiteLog, Version } from '../../versions/index.ts';
+import type { Dot, SiteLog, Version } from '../../versions/index.ts';
+import { covers, ownVector } from '../../versions/internal.ts';
 import type { PeerLink } from '../client/peer-link.ts';
 import { metadataWrite } from '../common/metadata-keys.ts';
 import { deletionsAppliedBy } from '../peers/applied-deletions.ts';
@@ -24,13 +25,10 @@ import {
 import type { LocalSite } from '../site/local-site.ts';
 import { type Discard, isDiscarded, storeDiscard, storedDiscards } from '../status/discards.ts';
 import { firstPartUnder, jointWritesAfter } from '../status/joint-writes.ts';
-import { regroupWrites } from '../status/regroup-writes.ts';
+import { isStampedAhead, regroupWrites } from '../status/regroup-writes.ts';
 
 const KEYS_PER_COMMAND = 200;
 const COMMAND_BYTES = KEYS_PER_COMMAND * 2048;
-const UNCERTAIN =
-  "discardUnsent: this device's history no longer shows what the transactions of these changes " +
-  'have written or replaced in other namespaces. Grant the namespace again, so that they are sent';
 
 /** Returns the number of keys. */
 export async function discardUnsent(
@@ -158,16 +156,13 @@ function withoutOtherParts(site: LocalSite, { peer }: PeerLink, discard: Discard
     namespace !== discard[0] &&
     metadata.namespaces.includes(namespace) &&
     !peer.unshared.includes(namespace);
-  const since = new Map(metadata.namespaces.map((each) => [each, confirmed.get(each) ?? 0]));
-  for (const [each, after] of [...storedDiscards(log), discard]) since.set(each, after);
-  const old = regroupWrites(log, since, [discard[0]]);
+  const shared = metadata.namespaces.map((each) => [each, confirmed.get(each) ?? 0] as const);
   const isPart = (version: Version) => isShared(version) && isUnsent(version);
-  for (const { isCertain, versions } of old) {
-    if (!isCertain && isDiscarded([discard], versions) && versions.some(isPart))
-      throw new CoxswainError('ERR_COMPACTED', UNCERTAIN);
+  const transactions = [...jointWritesAfter(log, 0)];
+  for (const versions of regroupWrites(log, [...shared, ...storedDiscards(log), discard])) {
+    if (!versions.some(isStampedAhead)) transactions.push(versions);
+    else if (isDiscarded([discard], versions) && versions.some(isPart)) throw compacted();
   }
-  const certain = old.flatMap(({ isCertain, versions }) => (isCertain ? [versions] : []));
-  const transactions = [...certain, ...jointWritesAfter(log, 0)];
   const versionsOf = (discards: readonly Discard[]) =>
     transactions.filter((each) => isDiscarded(discards, each)).flat();
   const parts = versionsOf([discard]).filter(isPart);
@@ -179,12 +174,24 @@ function withoutOtherParts(site: LocalSite, { peer }: PeerLink, discard: Discard
     const first = firstPartUnder(log, latest, revisions);
     if (latest === undefined || first === undefined) return [];
     const before = log.latest(namespace, key, first.revision - 1);
+    const isUnsentDot = (dot: Dot) =>
+      dot.revision > (confirmed.get(namespace) ?? 0) && covers(ownVector(log), dot);
+    if (before === undefined && first.parents.some(isUnsentDot)) throw compacted();
     const isOwed = before && isUnsent(before) && (before.settled || isWrittenHere(log, before));
     // The hub's copy of a leased key would return without its lease.
     if (!isOwed && before?.lease === undefined) return removal(log, latest);
     // With its old stamp, `before` merges with the hub's edit. A new write would replace that edit.
     return { ...replacement(latest, { ...before, settled: true }), ...lifetimeOf(site, before) };
   });
+}
+
+function compacted(): CoxswainError {
+  return new CoxswainError(
+    'ERR_COMPACTED',
+    "discardUnsent: this device's history no longer shows what the transactions of these changes " +
+      'have written or replaced in other namespaces. To send the changes instead, grant and ' +
+      'replicate their namespace again',
+  );
 }
 
 /** A version whose lease has ended expires at once. */

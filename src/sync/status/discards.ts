@@ -9,10 +9,8 @@ export type Discard = readonly [namespace: string, after: number, upTo: number];
 
 const KEY = 'discards';
 
-/** The discards whose transactions the history may still have. */
 export function storedDiscards(log: SiteLog): readonly Discard[] {
-  const { value } = readMetadata<{ discards: readonly Discard[] }>(log, KEY);
-  return value?.discards.filter(([, , upTo]) => upTo >= log.floor) ?? [];
+  return readMetadata<{ discards: readonly Discard[] }>(log, KEY).value?.discards ?? [];
 }
 
 export function storeDiscard(log: SiteLog, discard: Discard): Write {

@@ -82,19 +82,15 @@ export class JointWrites implements Withheld {
 
   #read(after: number, since: (namespace: string) => number): readonly (readonly Version[])[] {
     const log = this.#log;
-    const starts = new Map<string, number>();
-    for (const [each, start] of this.#discards) starts.set(each, Math.max(after, start));
-    for (const each of [...this.#denied, ...this.#sent])
-      starts.set(each, Math.max(after, since(each)));
-    const old = regroupWrites(log, starts, this.#denied);
-    const logged = [...jointWritesAfter(log, after)];
+    const namespaces = [...this.#denied, ...this.#sent];
+    const starts = [...namespaces.map((each) => [each, since(each)] as const), ...this.#discards];
+    const transactions = [...regroupWrites(log, starts, after), ...jointWritesAfter(log, after)];
     this.#revision = log.revision;
-    const certain = old.flatMap(({ isCertain, versions }) => (isCertain ? [versions] : []));
-    for (const versions of [...certain, ...logged]) {
+    for (const versions of transactions) {
       if (!isDiscarded(this.#discards, versions)) continue;
       for (const { revision } of versions) this.#discarded.add(revision);
     }
-    return [...old.map(({ versions }) => versions), ...logged];
+    return transactions;
   }
 
   #holds({ key, namespace, revision }: Version): boolean {

@@ -8,7 +8,7 @@ import { openHub } from '../../../support/sync/open-hub.ts';
 const DENIED = { code: 'ERR_ACCESS_DENIED', outcome: 'not-applied' };
 const ALL = ['drafts', 'notes', 'submitted'];
 
-async function openLaptop() {
+async function openLaptop(settings?) {
   const parts = await openHub();
   const { hub, pass, world } = parts;
   const grantsOf = (write, read = []) => ({
@@ -20,7 +20,7 @@ async function openLaptop() {
   await hub.engine.devices.add('ann', grantsOf(ALL));
   await hub.keys('submitted').set('old', 1);
   const open = (options) => world.site('ann', { namespaces: ALL, peers: ['hub'], ...options });
-  const laptop = await open();
+  const laptop = await open({ settings });
   await laptop.keys('drafts').set('17', 'leak');
   await pass();
   async function grant(write, read?) {
@@ -435,20 +435,23 @@ test('a transaction waits whole if a namespace with held keys loses its grant to
 });
 
 test.each([
-  [['submitted', 'notes'], false],
-  [['notes', 'submitted'], false],
-  [['submitted', 'notes'], true],
-])('two discards leave nothing in a key that both wrote: %j; old: %s', async (order, isOld) => {
-  const { grant, hub, laptop, pass, world } = await openLaptop();
+  [['submitted', 'notes'], 'never'],
+  [['notes', 'submitted'], 'never'],
+  [['submitted', 'notes'], 'before'],
+  [['submitted', 'notes'], 'between'],
+])('two discards leave nothing in a key that both wrote: %j; cut: %s', async (order, cut) => {
+  const { grant, hub, laptop, pass, world } = await openLaptop({ keepRevisions: 100 });
   laptop.engine.pause();
   await setAll(laptop, 'first', 'submitted/a', 'drafts/17');
   await setAll(laptop, 'second', 'notes/b', 'drafts/17');
   await grant(['drafts'], ['notes', 'submitted']);
   laptop.engine.resume();
   await pass();
-  if (isOld) await loseHistory(laptop);
+  if (cut === 'before') await loseHistory(laptop);
   for (const namespace of order) {
     await world.value(laptop.engine.discardUnsent(namespace));
+    // Only the change log is cut, since the two namespaces keep their own history.
+    if (cut === 'between') for (let at = 0; at < 200; at++) await laptop.keys('local').set('n', at);
     await pass();
   }
   expect([hub, laptop].map((site) => site.get('17', 'drafts'))).toEqual(['leak', 'leak']);
@@ -630,21 +633,29 @@ test('an old transaction that has written on top of a faster clock waits', async
   await expectUncertain(world, laptop);
 });
 
-test('the earlier changes wait if a refused write is no longer stored', async () => {
-  const { grant, hub, laptop, narrowAfter, world } = await openLaptop();
+test('a refused write that is no longer stored holds up no other key', async () => {
+  const { hub, laptop, narrowAfter, world } = await openLaptop();
   await narrowAfter(async () => {
-    await setAll(laptop, 0, 'submitted/17', 'drafts/17');
-    await laptop.keys('submitted').delete('17');
-    await setAll(laptop, 1, 'drafts/17', 'notes/17');
-    await laptop.keys('drafts').set('later', 1);
+    await laptop.keys('drafts').set('free', 1);
+    await laptop.keys('submitted').set('old', 2);
+    await laptop.keys('submitted').delete('old');
     await loseHistory(laptop);
   });
-  const names = ['drafts/17', 'notes/17', 'drafts/later'];
-  expect(getAll(hub, ...names)).toEqual(['leak', undefined, 1]);
-  expect(laptop.status()).toMatchObject({ state: 'syncing', unsent: 3 });
+  expect(hub.get('free', 'drafts')).toBe(1);
+  expect(await world.value(laptop.engine.discardUnsent('submitted'))).toBe(1);
+});
+
+test('a discard does not take two writes with one inherited stamp for a transaction', async () => {
+  const { hub, laptop, narrowAfter, pass, world } = await openLaptop();
+  hub.skewMs = 20_000;
+  await setAll(hub, 'hub', 'drafts/x', 'submitted/x');
+  await pass();
+  await narrowAfter(async () => {
+    for (const each of ['drafts', 'submitted']) await laptop.keys(each).set('x', 'mine');
+    await loseHistory(laptop);
+  });
   await expectUncertain(world, laptop);
-  await grant(ALL);
-  expect(getAll(hub, ...names)).toEqual([1, 1, 1]);
+  expect(laptop.get('x', 'drafts')).toBe('mine');
 });
 
 test('a discard is refused if a write that should return is no longer stored', async () => {
