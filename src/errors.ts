@@ -247,6 +247,7 @@ export type ErrorCode =
    *   `sendInitialEvents`.
    * - no command: The source of `syncTables` is another database, or has gone back. Check `from`,
    *   and pass `onLost: 'resync'` once to copy that source over the target.
+   * - no command: `discardUnsent` cannot take back an old transaction. Grant its namespace again.
    */
   | 'ERR_COMPACTED'
   /**
