@@ -115,8 +115,8 @@ function checkOnlyHere(
   const { site: name } = sharing.peer;
   throw invalidArgument(
     `discardUnsent: ${name} may have received these changes, and would keep them. To send them, ` +
-      `grant the namespace again. To discard them, remove ${name} and repeat the call; if ${name} ` +
-      'has the changes, empty its data directory before you add it again',
+      `grant the namespace again. To discard them, remove ${name} and repeat the call; ` +
+      `if ${name} has the changes, empty its data directory before you add it again`,
   );
 }
 

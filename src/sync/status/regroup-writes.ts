@@ -5,12 +5,12 @@ import { hybridTimeMs, type SiteLog, type Version } from '../../versions/index.t
 import { isWrittenHere } from '../protocol/index.ts';
 
 /** A namespace, and the revision after which its writes are wanted. The lowest one counts. */
-type Start = readonly [namespace: string, after: number, ...unused: number[]];
+type WritesStart = readonly [namespace: string, after: number, ...unused: number[]];
 
 /** A group may hold several transactions if one of its versions is stamped ahead. */
 export function regroupWrites(
   log: SiteLog,
-  starts: readonly Start[],
+  starts: readonly WritesStart[],
   notBefore = 0,
 ): readonly (readonly Version[])[] {
   const lowest = new Map(
