@@ -33,30 +33,33 @@ const COMMAND_BYTES = KEYS_PER_COMMAND * 2048;
 /** Returns the number of keys. */
 export async function discardUnsent(
   site: LocalSite,
-  links: readonly PeerLink[],
+  links: ReadonlyMap<string, PeerLink>,
   namespace: string,
 ): Promise<number> {
   await site.refresh();
-  const hubs = links.filter(({ unsent }) => unsent.unsendable().includes(namespace));
+  const hubs = [...links.values()].filter((link) => refuses(link, namespace));
   if (hubs.length === 0) {
     throw invalidArgument(
       `discardUnsent: no hub refuses the changes in ${JSON.stringify(namespace)}; accepted: a ` +
         'namespace that this device may not write, or no longer replicates',
     );
   }
-  const others = links.filter((link) => !hubs.includes(link));
   let count = 0;
   for (const link of hubs) {
-    count += await link.peer.inTurn(() => discardFor(site, link, others, namespace));
+    count += await link.peer.inTurn(() => discardFor(site, link, links, namespace));
     link.restart();
   }
   return count;
 }
 
+function refuses({ unsent }: PeerLink, namespace: string): boolean {
+  return unsent.unsendable().includes(namespace);
+}
+
 async function discardFor(
   site: LocalSite,
   link: PeerLink,
-  others: readonly PeerLink[],
+  links: ReadonlyMap<string, PeerLink>,
   namespace: string,
 ): Promise<number> {
   await site.refresh();
@@ -70,6 +73,7 @@ async function discardFor(
     ...(keys.length > 0 ? withoutOtherParts(site, link, discard) : []),
     ...keys.flatMap((key) => log.latest(namespace, key) ?? []).map((each) => removal(log, each)),
   ];
+  const others = [...links.values()].filter((each) => each !== link && !refuses(each, namespace));
   checkOnlyHere(site, others, all);
   for (const some of splitBySize(all, sizeOf, COMMAND_BYTES)) {
     const writes = [...some, ...recount];
@@ -98,7 +102,7 @@ async function discardFor(
   return all.length;
 }
 
-/** Another site would keep the discarded values, and could return them. */
+/** Throws if another site may have the values, because that site would keep and return them. */
 function checkOnlyHere(
   site: LocalSite,
   others: readonly PeerLink[],
@@ -156,10 +160,10 @@ function withoutOtherParts(site: LocalSite, { peer }: PeerLink, discard: Discard
     namespace !== discard[0] &&
     metadata.namespaces.includes(namespace) &&
     !peer.unshared.includes(namespace);
-  const shared = metadata.namespaces.map((each) => [each, confirmed.get(each) ?? 0] as const);
+  const starts = metadata.namespaces.map((each) => [each, confirmed.get(each) ?? 0] as const);
   const isPart = (version: Version) => isShared(version) && isUnsent(version);
   const transactions = [...jointWritesAfter(log, 0)];
-  for (const versions of regroupWrites(log, [...shared, ...storedDiscards(log), discard])) {
+  for (const versions of regroupWrites(log, [...starts, ...storedDiscards(log), discard])) {
     if (!versions.some(isStampedAhead)) transactions.push(versions);
     else if (isDiscarded([discard], versions) && versions.some(isPart)) throw compacted();
   }

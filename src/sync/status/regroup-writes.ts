@@ -7,7 +7,10 @@ import { isWrittenHere } from '../protocol/index.ts';
 /** A namespace, and the revision after which its writes are wanted. The lowest one counts. */
 type WritesStart = readonly [namespace: string, after: number, ...unused: number[]];
 
-/** A group may hold several transactions if one of its versions is stamped ahead. */
+/**
+ * Returns the groups of several versions, in the order of their revisions. A group comes from one
+ * transaction unless `isStampedAhead` is true for one of its versions.
+ */
 export function regroupWrites(
   log: SiteLog,
   starts: readonly WritesStart[],

@@ -707,6 +707,18 @@ test.each([
   expect(await world.value(laptop.engine.discardUnsent('submitted'))).toBe(2);
 });
 
+test('a discard is refused if a peer is added during the call', async () => {
+  const { laptop, narrowAfter, submit, world } = await openLaptop();
+  await narrowAfter(submit);
+  const { read } = laptop.proposer;
+  let reads = 0;
+  vi.spyOn(laptop.proposer, 'read').mockImplementation((query) => {
+    if (++reads === 2) laptop.engine.addPeer({ site: 'phone', addresses: ['phone'] });
+    return read(query);
+  });
+  await expect(world.value(laptop.engine.discardUnsent('submitted'))).rejects.toThrow('phone may');
+});
+
 test.each(['peer', 'device'])(
   'a %s of other namespaces does not prevent a discard',
   async (kind) => {
